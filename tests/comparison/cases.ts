@@ -547,9 +547,10 @@ export const CASES: Readonly<Record<string, FixedCase>> = {
 
 export function assertExpected(one: FixedCase, outcome: Outcome): void {
   const { expected, expectedOfReplica } = one;
-  const { mode, ports, events } = one;
+  const { mode, ports, wildcard, events } = one;
   if (outcome.violations.length > 0) {
-    fail(`\n${describeFailure({ mode, ...(ports && { ports }), events }, outcome)}`);
+    const failed = { mode, ...(ports && { ports }), ...(wildcard && { wildcard }), events };
+    fail(`\n${describeFailure(failed, outcome)}`);
   }
   const assertServes = (name: ReceiverName, wanted: Partial<HostView>) => {
     const served = outcome.views[name].hosts.pos;

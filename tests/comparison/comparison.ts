@@ -37,7 +37,9 @@ import {
   holdersOf,
   hostsOf,
   isRuleFor,
+  namespaceName,
   objectsOf,
+  type Setup,
   sourceOf,
   type View,
   withdrawnOf,
@@ -96,6 +98,7 @@ export async function runCase(
 
 class Comparison implements AsyncDisposable {
   readonly #case: Case;
+  readonly #setup: Setup;
   readonly #surroundings: Surroundings;
   readonly #time: Time;
   readonly #replica: Replica;
@@ -106,8 +109,10 @@ class Comparison implements AsyncDisposable {
   constructor(one: Case, surroundings: Surroundings) {
     const { time, cluster } = this.#surroundings = surroundings;
     this.#case = one;
+    this.#setup = { ...one, namespace: cluster.namespace };
     this.#time = time;
-    this.#replica = new Replica(time, one.mode, cluster);
+    const others = [namespaceName(cluster.namespace, "second")];
+    this.#replica = new Replica(time, one.mode, { ...cluster, others });
     this.#backEnds = { single: new Single(time, one.mode), replica: this.#replica };
   }
 
@@ -127,7 +132,7 @@ class Comparison implements AsyncDisposable {
         const host = HOSTS.find((one) => write.endsWith(key) && isRuleFor(key, one));
         if (host !== undefined) ruleWriters.add(`${site} ${host}`);
       }
-      const now = hostsOf(objects);
+      const now = hostsOf(objects, this.#setup);
       const state = { event, before: last.views.replica, now, ruleWriters, sites };
       const faults = HOSTS.flatMap((host) => {
         const excusing = WRITE_EXCEPTIONS.filter((one) => one.applies(state, host));
@@ -200,8 +205,7 @@ class Comparison implements AsyncDisposable {
   #update(site: SiteName): void {
     const { isConnected, file } = this.#sites.get(site) ?? {};
     if (!isConnected) return this.#disconnect(site);
-    const { namespace } = this.#surroundings.cluster;
-    const objects = objectsOf(site, file, { namespace, ports: this.#case.ports ?? 1 });
+    const objects = objectsOf(site, file, this.#setup);
     const open = this.#streams.get(site);
     if (open !== undefined) {
       for (const name of RECEIVERS) open[name].publish(objects);
@@ -269,8 +273,8 @@ class Comparison implements AsyncDisposable {
       streams[name].blocks.listed.some(({ reason }) => /only \d+ of its \d+ sites/.test(reason))
     );
     return {
-      hosts: hostsOf(objects),
-      withdrawn: withdrawnOf(objects, findings),
+      hosts: hostsOf(objects, this.#setup),
+      withdrawn: withdrawnOf(objects, findings, this.#setup),
       holders,
       blocked: blocked.sort(),
       outvoted: outvoted.map(([site]) => site),

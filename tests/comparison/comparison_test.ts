@@ -4,7 +4,9 @@
  * `SEED=7` sets the first seed, and `CASES=50` the number of seeds in a slow or full run. `CHECKS` is
  * a regular expression that limits the random cases to some checks, such as `keeps the rule`.
  */
-import { assert, fail } from "@std/assert";
+import { assert, assertEquals, fail } from "@std/assert";
+import { globSync } from "node:fs";
+import { fileURLToPath } from "node:url";
 import { fullTest, scaled } from "../scale.ts";
 import { SEED } from "../seed.ts";
 import { assertExpected, CASES } from "./cases.ts";
@@ -12,7 +14,7 @@ import type { Violation } from "./checks.ts";
 import { describeFailure } from "./comparison.ts";
 import { EXCEPTIONS, UNREPORTED_REMOVALS, WRITE_EXCEPTIONS } from "./exceptions.ts";
 import { runInMemory, shrinkInMemory } from "./in_memory.ts";
-import { randomCase } from "./random_case.ts";
+import { plainCase, randomCase } from "./random_case.ts";
 
 const LENGTH = 16;
 const QUICK_COUNT = 2;
@@ -58,9 +60,9 @@ const KNOWN_SEEDS = [
 
 const isRelevant = ({ check }: Violation) => CHECKS.test(check);
 
-async function compareSeeds(first: number, end: number): Promise<void> {
+async function compareSeeds(first: number, end: number, draw = randomCase): Promise<void> {
   for (let seed = first; seed < end; seed++) {
-    const drawn = randomCase(seed, LENGTH);
+    const drawn = draw(seed, LENGTH);
     const outcome = await runInMemory(drawn, isRelevant);
     if (outcome.violations.length === 0) continue;
     const small = await shrinkInMemory(drawn, outcome, isRelevant);
@@ -86,8 +88,24 @@ Deno.test("receivers differ only as the documentation states", () => {
   }
 });
 
+Deno.test("the list of differences between the receivers only shrinks", () => {
+  // Lower these when you delete an exception. Mend a new difference, or refuse it on both receivers.
+  assertEquals([Object.keys(EXCEPTIONS).length, WRITE_EXCEPTIONS.length], [11, 2]);
+});
+
+Deno.test("no test of this folder runs on only one kind of receiver", () => {
+  const folder = new URL("./", import.meta.url);
+  const ofOneKind = globSync("**/*_test.ts", { cwd: fileURLToPath(folder) }).filter((file) =>
+    /\("(single|replica)"/.test(Deno.readTextFileSync(new URL(file, folder)))
+  );
+  assertEquals(ofOneKind, [], "move a test of the cluster to tests/kubernetes/replica/receiver");
+});
+
 for (const seed of KNOWN_SEEDS) {
-  fullTest(`receivers agree after the events of seed ${seed}`, () => compareSeeds(seed, seed + 1));
+  fullTest(
+    `receivers agree after the events of seed ${seed}`,
+    () => compareSeeds(seed, seed + 1, plainCase),
+  );
 }
 
 Deno.test("receivers agree after random events", () => compareSeeds(SEED, SEED + QUICK_COUNT));

@@ -233,16 +233,18 @@ for (const kind of ["single", "replica"]) {
   });
 }
 
-Deno.test("single receiver: a source that has lost its rule gains no localities", async () => {
-  await using mesh = await Mesh.start("single", "separate", { a: CONFINED });
-  const names = Array.from({ length: 30 }, (_, at) => `held${at}`);
-  const others = names.map((name) =>
-    entry([name], { name: `shop/${name}`, hosts: [`${name}.shop.svc.cluster.local`] })
-  );
-  await mesh.connect("a", [entry(["a@eu", "b@us"]), ...others]);
-  await mesh.restart({ b: CONFINED });
-  assertEquals(await mesh.served(), ["a", "b", ...names].sort());
-});
+for (const kind of ["single", "replica"] as const) {
+  Deno.test(`${kind} receiver: a source that has lost its rule gains no localities`, async () => {
+    await using mesh = await Mesh.start(kind, "separate", { a: CONFINED });
+    const names = Array.from({ length: 30 }, (_, at) => `held${at}`);
+    const others = names.map((name) =>
+      entry([name], { name: `shop/${name}`, hosts: [`${name}.shop.svc.cluster.local`] })
+    );
+    await mesh.connect("a", [entry(["a@eu", "b@us"]), ...others]);
+    await mesh.restart({ b: CONFINED });
+    assertEquals(await mesh.served(), ["a", "b", ...names].sort());
+  });
+}
 
 for (const kind of ["single", "replica"]) {
   for (const grants of [CONFINED, {}]) {

@@ -7,6 +7,7 @@
 
 export type SiteName = "a" | "b" | "c" | "d";
 export type Host = "pos" | "new";
+export type Namespace = "first" | "second";
 export type Kind = "ServiceEntry" | "WorkloadEntry" | "DestinationRule" | "VirtualService";
 
 export const HOSTS: readonly Host[] = ["pos", "new"];
@@ -17,6 +18,8 @@ export const KINDS: readonly Kind[] = [...EDITED_KINDS, "VirtualService"];
 /** The part of a site's file that concerns the contested hosts. */
 export interface Service {
   readonly name: string;
+  /** That of the entry and its rule. */
+  readonly namespace: Namespace;
   readonly host: Host;
   /** The number of its last port. */
   readonly port: number;
@@ -29,7 +32,7 @@ export interface Service {
   readonly rulePrefix: string;
 }
 
-type Fields = Partial<Pick<Service, "host" | "port" | "endpoints" | "rule">>;
+type Fields = Partial<Pick<Service, "namespace" | "host" | "port" | "endpoints" | "rule">>;
 
 export type SiteEvent =
   & { readonly site: SiteName }
@@ -55,6 +58,8 @@ export interface Case {
   readonly mode: "separate" | "merge" | "withdraw";
   /** The number of ports of each entry. Default: 1. */
   readonly ports?: number;
+  /** The host that is a wildcard, which covers the other. */
+  readonly wildcard?: Host;
   readonly events: readonly Event[];
 }
 
@@ -87,13 +92,15 @@ export function applyEvent(sites: Sites, event: Event): Sites {
 function fileAfter(file: Service | undefined, event: SiteEvent): Service | undefined {
   if (event.do === "join") {
     const { name = "pos", host = "pos", port = DEFAULT_PORT, endpoints = [1], rule = 0 } = event;
-    return { name, host, port, endpoints, rule, isFailing: false, rulePrefix: name };
+    const { namespace = "first" } = event;
+    return { name, namespace, host, port, endpoints, rule, isFailing: false, rulePrefix: name };
   }
   if (file === undefined) return undefined;
   switch (event.do) {
     case "edit": {
       const { host = file.host, port = file.port, endpoints = file.endpoints } = event;
-      return { ...file, host, port, endpoints, rule: event.rule ?? file.rule };
+      const { namespace = file.namespace, rule = file.rule } = event;
+      return { ...file, namespace, host, port, endpoints, rule };
     }
     case "rename":
       return { ...file, name: event.name };

@@ -18,11 +18,12 @@ import {
   type Event,
   type Host,
   HOSTS,
+  type Service,
   type Site,
   type SiteName,
   type Sites,
 } from "./events.ts";
-import { type Hosts, isRuleFor, type View } from "./view.ts";
+import { type Hosts, isEntryOf, isRuleFor, type View } from "./view.ts";
 
 /** One event, with what the receivers served before and after it. `sites` is the state after it. */
 export interface Step {
@@ -200,15 +201,15 @@ export const EXCEPTIONS = {
     causeIn(step, host) {
       const [heir] = step.now.replica.hosts[host].owners;
       if (heir === undefined) return undefined;
-      const name = step.sites.get(heir)?.sent?.name;
+      const sent = step.sites.get(heir)?.sent;
       // An heir whose change waits has not written its name yet, so another host can still take it.
-      const [atSingle, atReplica] = both(step.before, (view) => holderOf(name, view));
+      const [atSingle, atReplica] = both(step.before, (view) => holderOf(sent, view));
       const wasUnwritten = atSingle === heir && atReplica === undefined;
       if (isOwner(heir, host, step.before.replica) && !wasUnwritten) return undefined;
-      if ((holderOf(name, step.now.replica) ?? heir) === heir) return undefined;
+      if ((holderOf(sent, step.now.replica) ?? heir) === heir) return undefined;
       // Once its name is free, a change of ports that comes with the rename can still make it wait.
       return ({ now: { replica }, sites }) =>
-        isOwner(heir, host, replica) && holderOf(sites.get(heir)?.sent?.name, replica) !== heir;
+        isOwner(heir, host, replica) && holderOf(sites.get(heir)?.sent, replica) !== heir;
     },
   },
   inheritedName: {
@@ -217,14 +218,13 @@ export const EXCEPTIONS = {
       "No other site can use the previous owner's name for the entry until the new owner has renamed it.",
     causeIn(step, host) {
       const { now, sites } = step;
-      const isInherited = (name: string) => {
-        const holder = holderOf(name, now.replica);
-        if (holder === undefined || holder === holderOf(name, now.single)) return false;
-        return sites.get(holder)?.sent?.name !== name && !isOwner(holder, host, now.replica);
+      const isInherited = (wanted: Service) => {
+        const holder = holderOf(wanted, now.replica);
+        if (holder === undefined || holder === holderOf(wanted, now.single)) return false;
+        return nameOf(sites.get(holder)?.sent) !== nameOf(wanted) &&
+          !isOwner(holder, host, now.replica);
       };
-      const isWanted = claimantsOf(host, sites).some((site) =>
-        isInherited(sites.get(site)!.sent!.name)
-      );
+      const isWanted = claimantsOf(host, sites).some((site) => isInherited(sites.get(site)!.sent!));
       return isWanted ? (later) => later === step : undefined;
     },
   },
@@ -253,7 +253,9 @@ export const EXCEPTIONS = {
         sites.get(site)!.sent?.host === one ||
         both(now, (view) => isIn(site, one, view)).includes(true);
       const namesakesOf = (site: SiteName) =>
-        sites.keys().filter((one) => sites.get(one)!.sent?.name === sites.get(site)!.sent?.name);
+        sites.keys().filter((one) =>
+          nameOf(sites.get(one)!.sent) === nameOf(sites.get(site)!.sent)
+        );
       const others = [...excused.now].filter((one) => one !== host);
       const follows = (site: SiteName) =>
         !isDeepStrictEqual(...both(now, (view) => placeOf(site, host, view))) &&
@@ -378,7 +380,7 @@ function hasSplitVote({ mode, before, now, sites }: Step, host: Host, owner: Sit
 /** Whether an owner wants another host under the name that it has, so that it cannot hand it over. */
 function hasMovedEntry(owner: SiteName, host: Host, before: View, sites: Sites): boolean {
   const wanted = sites.get(owner)?.sent;
-  return wanted !== undefined && wanted.host !== host && holderOf(wanted.name, before) === owner;
+  return wanted !== undefined && wanted.host !== host && holderOf(wanted, before) === owner;
 }
 
 /** The sites' endpoints always differ, so only entries without any can be identical. */
@@ -386,7 +388,7 @@ function hasEntryOfLastOwner(site: SiteName, host: Host, step: Step): boolean {
   const [owner] = step.before.replica.hosts[host].owners;
   if (owner === undefined || isOwner(owner, host, step.now.replica)) return false;
   const entries = [step.sitesBefore.get(owner)?.sent, step.sites.get(site)!.sent]
-    .map((sent) => sent?.endpoints.length === 0 && [sent.name, sent.host, sent.port]);
+    .map((sent) => sent?.endpoints.length === 0 && [nameOf(sent), sent.host, sent.port]);
   return entries[0] !== false && isDeepStrictEqual(entries[0], entries[1]);
 }
 
@@ -423,10 +425,13 @@ function haveSameOwner(views: Views, host: Host): boolean {
   return isDeepStrictEqual(...both(views, ({ hosts }) => hosts[host].owners));
 }
 
-function holderOf(entry: string | undefined, { holders }: View): SiteName | undefined {
-  return holders.entries().find(([key]) =>
-    key.startsWith("ServiceEntry ") && key.endsWith(`/${entry}`)
-  )?.[1];
+/** Returns the site that has the name of a service's entry. */
+function holderOf(service: Service | undefined, { holders }: View): SiteName | undefined {
+  return service && holders.entries().find(([key]) => isEntryOf(key, service))?.[1];
+}
+
+function nameOf(service: Service | undefined): string | undefined {
+  return service && `${service.namespace}/${service.name}`;
 }
 
 function hasBlockedEntry(site: SiteName, { blocked }: View): boolean {

@@ -106,23 +106,25 @@ for (const kind of ["single", "replica"] as const) {
   }
 }
 
-Deno.test("replica: a host stays while the service that takes it waits for another site", async () => {
-  await using world = new World("replica");
-  const { receiver, time } = world;
-  const ports = [MAIN_PORT];
-  await receiver.start();
-  const giver = { name: "api", hosts: STAYING_HOSTS, ports };
-  const taker = objectsOf({ name: "files", hosts: ["x.test", "c.test"], ports });
-  const site = await world.connect("a", objectsOf(giver));
-  await time.sleep(REACTION_TIME); // A new entry with TLS waits for the test for ambient mode.
-  // A rule without its entry looks like that of a site that is leaving the host.
-  await world.connect("b", taker.filter(({ spec }) => spec.host === "x.test"));
-  const losses: string[] = [];
-  receiver.onWrite = (objects) => losses.push(...lossesIn(objects));
+for (const kind of ["single", "replica"] as const) {
+  Deno.test(`${kind}: a host stays while the service that takes it waits for another site`, async () => {
+    await using world = new World(kind);
+    const { receiver, time } = world;
+    const ports = [MAIN_PORT];
+    await receiver.start();
+    const giver = { name: "api", hosts: STAYING_HOSTS, ports };
+    const taker = objectsOf({ name: "files", hosts: ["x.test", "c.test"], ports });
+    const site = await world.connect("a", objectsOf(giver));
+    await time.sleep(REACTION_TIME); // A new entry with TLS waits for the test for ambient mode.
+    // A rule without its entry looks like that of a site that is leaving the host.
+    await world.connect("b", taker.filter(({ spec }) => spec.host === "x.test"));
+    const losses: string[] = [];
+    receiver.onWrite = (objects) => losses.push(...lossesIn(objects));
 
-  site.publish([...objectsOf({ ...giver, hosts: ["a.test", "b.test"] }), ...taker]);
-  await time.sleep(REACTION_TIME);
-  assertEquals(site.blocks.get("ServiceEntry shop/files")?.code, "staged");
-  await time.sleep(REACTION_TIME);
-  assertEquals([losses, site.blocks.listed], [[], []]);
-});
+    site.publish([...objectsOf({ ...giver, hosts: ["a.test", "b.test"] }), ...taker]);
+    await time.sleep(REACTION_TIME);
+    assertEquals(site.blocks.get("ServiceEntry shop/files")?.code, "staged");
+    await time.sleep(REACTION_TIME);
+    assertEquals([losses, site.blocks.listed], [[], []]);
+  });
+}

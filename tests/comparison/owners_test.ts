@@ -285,42 +285,46 @@ test(
   },
 );
 
-Deno.test("replica receiver: a route does not pass to a site while a stage keeps its subset", async () => {
-  await using sites = new Sites("replica");
-  await sites.receiver.start();
-  for (const site of ["a", "b"]) await sites.send(site, [TWO_VERSIONS, ...split(["v1", "v2"])]);
-  const owners = new Set<string | undefined>();
-  sites.receiver.onWrite = (objects) => {
-    for (const { owner } of objects.filter(({ kind }) => kind === "VirtualService")) {
-      owners.add(owner);
-    }
-  };
-  await sites.send("a", [TWO_VERSIONS, rule(["v2"])]);
-  assertEquals(await sites.served(), ["DestinationRule of a: v2", "ServiceEntry of a: 1,2"]);
-  assertEquals(owners.has("b"), false);
-});
+for (const kind of ["single", "replica"] as const) {
+  Deno.test(`${kind} receiver: a route does not pass to a site while a stage keeps its subset`, async () => {
+    await using sites = new Sites(kind);
+    await sites.receiver.start();
+    for (const site of ["a", "b"]) await sites.send(site, [TWO_VERSIONS, ...split(["v1", "v2"])]);
+    const owners = new Set<string | undefined>();
+    sites.receiver.onWrite = (objects) => {
+      for (const { owner } of objects.filter(({ kind }) => kind === "VirtualService")) {
+        owners.add(owner);
+      }
+    };
+    await sites.send("a", [TWO_VERSIONS, rule(["v2"])]);
+    assertEquals(await sites.served(), ["DestinationRule of a: v2", "ServiceEntry of a: 1,2"]);
+    assertEquals(owners.has("b"), false);
+  });
+}
 
-Deno.test("replica receiver: a member that makes the owner's edit is told of the stages", async () => {
-  await using world = new World("replica", "merge");
-  await world.receiver.start();
-  const fileOf = (
-    site: string,
-    byte: number,
-    version: string,
-  ) => [...others(site), entry({ [byte]: version }), ...split([version])];
-  const owner = await world.connect("a", fileOf("a", 1, "v1"));
-  const member = await world.connect("b", fileOf("b", 2, "v1"));
-  await world.time.sleep(2000);
-  await world.publish(owner, fileOf("a", 3, "v2"));
-  await world.publish(member, fileOf("b", 4, "v2"));
-  const codes = new Set<string>();
-  for (let waited = 0; waited < 25_000; waited += 100) {
-    for (const { code } of member.blocks.listed) codes.add(code);
-    await world.time.sleep(100);
-  }
-  assertEquals([...codes], ["staged"]);
-  assertEquals(member.blocks.listed, []);
-});
+for (const kind of ["single", "replica"] as const) {
+  Deno.test(`${kind} receiver: a member that makes the owner's edit is told of the stages`, async () => {
+    await using world = new World(kind, "merge");
+    await world.receiver.start();
+    const fileOf = (
+      site: string,
+      byte: number,
+      version: string,
+    ) => [...others(site), entry({ [byte]: version }), ...split([version])];
+    const owner = await world.connect("a", fileOf("a", 1, "v1"));
+    const member = await world.connect("b", fileOf("b", 2, "v1"));
+    await world.time.sleep(2000);
+    await world.publish(owner, fileOf("a", 3, "v2"));
+    await world.publish(member, fileOf("b", 4, "v2"));
+    const codes = new Set<string>();
+    for (let waited = 0; waited < 25_000; waited += 100) {
+      for (const { code } of member.blocks.listed) codes.add(code);
+      await world.time.sleep(100);
+    }
+    assertEquals([...codes], ["staged"]);
+    assertEquals(member.blocks.listed, []);
+  });
+}
 
 test("a subset stays while the route of another site's copy uses it", SEPARATE, async (sites) => {
   await sites.send("a", [TWO_VERSIONS, rule(["v1", "v2"])]);
@@ -395,14 +399,16 @@ test("an object passes to a site that had the edit before its owner", SEPARATE, 
   assertEquals(await sites.served(), ["ServiceEntry of b: 1,2"]);
 });
 
-Deno.test("single receiver: a copy whose edit is refused stays when its first site removes it", async () => {
-  await using sites = new Sites("single", "separate", {
-    from: [{ source: "*", quota: { endpoints: 5 } }],
+for (const kind of ["single", "replica"] as const) {
+  Deno.test(`${kind} receiver: a copy whose edit is refused stays when its first site removes it`, async () => {
+    await using sites = new Sites(kind, "separate", {
+      from: [{ source: "*", quota: { endpoints: 5 } }],
+    });
+    await sites.receiver.start();
+    for (const site of ["a", "b"]) await sites.send(site, [V1]);
+    await sites.send("b", [entry({ 1: "v1", 2: "v1" })]);
+    await sites.send("a", []);
+    assertEquals(await sites.served(), ["ServiceEntry of b: 1"]);
+    assertEquals(sites.blocked("b"), ["ServiceEntry"]);
   });
-  await sites.receiver.start();
-  for (const site of ["a", "b"]) await sites.send(site, [V1]);
-  await sites.send("b", [entry({ 1: "v1", 2: "v1" })]);
-  await sites.send("a", []);
-  assertEquals(await sites.served(), ["ServiceEntry of b: 1"]);
-  assertEquals(sites.blocked("b"), ["ServiceEntry"]);
-});
+}

@@ -1,5 +1,5 @@
 /** On both kinds of receiver, a primary's route changes right after its old endpoint has gone. */
-import { assert, assertEquals, assertMatch } from "@std/assert";
+import { assert, assertEquals } from "@std/assert";
 import { keyOf } from "../../lib/base/model/blocks.ts";
 import {
   describeServed,
@@ -9,33 +9,9 @@ import {
   primaryService,
   switchRoute,
 } from "../primary_objects.ts";
-import type { Replica } from "./replica.ts";
+import { A, AT_ONCE, B, REACTION_TIME, ROUTE, SWITCH, watch } from "./primary_switch.ts";
 import type { IstioObject, SiteStream } from "./streams.ts";
-import { create } from "./tls_service.ts";
 import { World } from "./world.ts";
-
-const [A, B] = ["10.0.0.1", "10.0.0.2"];
-const ROUTE = "VirtualService shop/ledger";
-
-/** The states of a switch from A to B, in their order. */
-const SWITCH = [`${B} at 1`, `${B} at 2`];
-
-/** Milliseconds. A retry, a stage or a wait for another site would take longer. */
-const AT_ONCE = 300;
-const REACTION_TIME = 30_000;
-
-/** Returns the states that are served from now on, each once. */
-async function watch({ receiver, time }: World): Promise<string[]> {
-  await time.sleep(AT_ONCE);
-  const states: string[] = [];
-  let last = describeServed(await receiver.objects());
-  receiver.onWrite = (objects) => {
-    const state = describeServed(objects);
-    if (state !== last) states.push(state);
-    last = state;
-  };
-  return states;
-}
 
 async function assertSwitches(world: World, site: SiteStream, next: IstioObject[]): Promise<void> {
   const states = await watch(world);
@@ -145,37 +121,6 @@ for (const kind of ["single", "replica"] as const) {
   }
 }
 
-for (const mode of ["separate", "merge"] as const) {
-  Deno.test(`primary order: replica, ${mode}: the route waits while the entry's write fails`, async () => {
-    await using world = new World("replica", mode);
-    const replica = world.receiver as Replica;
-    await replica.start();
-    const site = await world.connect("a", primaryService(A, 1));
-    const states = await watch(world);
-    replica.refusing = "ServiceEntry";
-    site.publish(primaryService(B, 2));
-    await world.time.sleep(REACTION_TIME);
-    assertEquals(states, []);
-    replica.refusing = undefined;
-    await world.time.sleep(REACTION_TIME);
-    assertEquals(states, SWITCH);
-  });
-
-  Deno.test(`primary order: replica, ${mode}: the entry switches while the route's write fails`, async () => {
-    await using world = new World("replica", mode);
-    const replica = world.receiver as Replica;
-    await replica.start();
-    const site = await world.connect("a", primaryService(A, 1));
-    const states = await watch(world);
-    replica.refusing = "VirtualService";
-    site.publish(primaryService(B, 2));
-    await world.time.sleep(AT_ONCE);
-    assertEquals(states, [`${B} at 1`]);
-    await world.time.sleep(REACTION_TIME);
-    assertEquals(site.blocks.listed.map(keyOf), [ROUTE]);
-  });
-}
-
 for (const kind of ["single", "replica"] as const) {
   Deno.test(`primary order: ${kind}: a member of a shared host may replace its endpoint`, async () => {
     await using world = new World(kind, "merge");
@@ -221,18 +166,3 @@ for (const kind of ["single", "replica"] as const) {
     assertEquals(await blocksAfter(owner, service(A, 98, { port: 80 })), []);
   });
 }
-
-Deno.test("primary order: a replacement passes someone else's route with the service's name", async () => {
-  for (const [host, remedy] of [[HOST, /hand it over/], ["other.test", /^rename that/]] as const) {
-    await using world = new World("replica", "separate");
-    await world.receiver.start();
-    const spec = { hosts: [host], tcp: [{ route: [{ destination: { host }, weight: 100 }] }] };
-    await create(world, { ...switchRoute(1), spec });
-    const site = await world.connect("a", [plainEntry(A)]);
-    await world.publish(site, [plainEntry(B), switchRoute(99)]);
-    await world.time.sleep(REACTION_TIME);
-    assertEquals(describeServed(await world.receiver.objects()).split(" ")[0], B);
-    assertEquals(site.blocks.listed.map(keyOf), [ROUTE]);
-    assertMatch(site.blocks.get(ROUTE)!.remedy, remedy);
-  }
-});

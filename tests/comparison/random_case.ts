@@ -31,8 +31,38 @@ const ACTIONS = [
 const HANDOVERS: readonly string[] = ["leave", "forget", "rename"];
 const REFUSED_SHARE = { handovers: 0.6, others: 0.1 };
 
+/** Keeps the second series of random numbers of a seed apart from the first. */
+const VARIETY_OFFSET = 0x5eed_0000;
+
 export function randomCase(seed: number, length: number): Case {
+  return withVariety(plainCase(seed, length), randomFrom(seed + VARIETY_OFFSET));
+}
+
+/** Returns a case with one namespace and no wildcard. */
+export function plainCase(seed: number, length: number): Case {
   return new CaseDrawer(seed).draw(length);
+}
+
+/** Half of the cases get a wildcard, and half a second namespace. */
+function withVariety(plain: Case, random: () => number): Case {
+  const wildcard = [...HOSTS, undefined, undefined][Math.floor(4 * random())];
+  const place = plain.mode === "separate" ? inAnyNamespace : inNamespaceOfHost;
+  const events = random() < 0.5 ? plain.events.map((one) => place(one, random)) : plain.events;
+  return { ...plain, ...(wildcard && { wildcard }), events };
+}
+
+function inAnyNamespace(event: Event, random: () => number): Event {
+  if (event.do !== "join" && (event.do !== "edit" || random() < 0.5)) return event;
+  return { ...event, namespace: random() < 0.5 ? "first" : "second" };
+}
+
+/**
+ * The sites that share a host have one namespace, because the receivers differ in when a new owner
+ * from another one moves the entry. See "Where replicas differ" in `docs/reference/conflicts.md`.
+ */
+function inNamespaceOfHost(event: Event): Event {
+  if (!("host" in event)) return event;
+  return { ...event, namespace: event.host === "pos" ? "first" : "second" };
 }
 
 class CaseDrawer {
@@ -141,17 +171,24 @@ export async function shrink(failed: Case, fails: (one: Case) => Promise<boolean
   return smallest;
 }
 
-function* simplerSetups({ ports = 1, ...rest }: Case): Generator<Case> {
-  if (ports > 1) yield rest;
-  if (rest.mode === "withdraw") yield { ...rest, ...(ports > 1 && { ports }), mode: "merge" };
+function* simplerSetups(one: Case): Generator<Case> {
+  yield* withoutOneOf(one, ["ports", "wildcard"]);
+  if (one.mode === "withdraw") yield { ...one, mode: "merge" };
 }
 
 function* simplerAt(one: Case, at: number): Generator<Case> {
   const event = one.events[at]!;
   yield { ...one, events: one.events.toSpliced(at, 1) };
-  const optional = event.do === "join" ? ["refusing", "name", "host", "rule"] : ["refusing"];
-  for (const key of optional.filter((key) => key in event)) {
-    const simpler = Object.fromEntries(Object.entries(event).filter(([other]) => other !== key));
-    yield { ...one, events: one.events.with(at, simpler as Event) };
+  const optional = ["refusing", "namespace", "host", "port", "endpoints", "rule"];
+  for (
+    const simpler of withoutOneOf(event, event.do === "join" ? [...optional, "name"] : optional)
+  ) {
+    yield { ...one, events: one.events.with(at, simpler) };
   }
+}
+
+function withoutOneOf<T extends object>(whole: T, keys: readonly string[]): T[] {
+  return keys.filter((key) => key in whole).map((key) =>
+    Object.fromEntries(Object.entries(whole).filter(([other]) => other !== key)) as T
+  );
 }

@@ -1,83 +1,14 @@
 /** When the ports of a service with `tls` change, neither kind of receiver serves one in plaintext. */
 import { assertEquals } from "@std/assert";
-import { keyOf } from "../../lib/base/model/blocks.ts";
-import { originatedBy } from "../../lib/base/model/rule_tls.ts";
 import { fullTest } from "../scale.ts";
-import type { Json } from "./memory_api.ts";
-import type { Replica } from "./replica.ts";
-import type { IstioObject, SiteStream } from "./streams.ts";
+import type { SiteStream } from "./streams.ts";
+import { CONFINED, HTTPS, served, service, watchPlaintext } from "./tls_ports.ts";
+import { blocksOf, ENTRY, HOST, RULE } from "./tls_service.ts";
 import { World } from "./world.ts";
-
-const HOST = "api.pay.test";
-const RULE = "DestinationRule shop/pay";
-const ENTRY = "ServiceEntry shop/pay";
-const CONFINED = { from: [{ source: "*", confined: true, namespaces: ["shop"], hosts: [HOST] }] };
-/** Every block ends within this many milliseconds after its cause. */
-const REACTION_TIME = 30_000;
-/** Callers encrypt for themselves on this port, so the rule has nothing for it. */
-const HTTPS = 443;
-
-interface Keys {
-  readonly address?: string;
-  readonly tls?: object;
-  /** Further fields of the entry. */
-  readonly entry?: object;
-}
 
 /** A confined site needs a grant for each. */
 const CA_FILE = { caCertificates: "/etc/pay/ca.crt" };
 const FURTHER_HOST = { hosts: [HOST, "ungranted.test"] };
-
-function service(numbers: number[], { address = "10.1.0.1", tls, entry }: Keys = {}) {
-  const ports = numbers.map((number) => {
-    return { number, name: `p${number}`, protocol: number === HTTPS ? "TLS" : "HTTP" };
-  });
-  const portLevelSettings = numbers.filter((number) => number !== HTTPS)
-    .map((number) => ({ port: { number }, tls: { mode: "SIMPLE", ...tls } }));
-  const spec = { hosts: [HOST], ports, resolution: "STATIC", endpoints: [{ address }], ...entry };
-  const rule = { host: HOST, trafficPolicy: { portLevelSettings } };
-  const objects: IstioObject[] = [
-    { kind: "ServiceEntry", name: "shop/pay", spec },
-    { kind: "DestinationRule", name: "shop/pay", spec: rule },
-  ];
-  return portLevelSettings.length > 0 ? objects : objects.slice(0, 1);
-}
-
-function specOf(objects: readonly IstioObject[], kind: string): Json {
-  return objects.find((one) => one.kind === kind)?.spec ?? {};
-}
-
-function portsIn(objects: readonly IstioObject[]): number[] {
-  return (specOf(objects, "ServiceEntry").ports ?? []).map(({ number }: Json) => number);
-}
-
-/** Starts the receiver. The result collects each port that was ever served without TLS. */
-async function watchPlaintext({ receiver }: World): Promise<Set<number>> {
-  const plaintext = new Set<number>();
-  receiver.onWrite = (objects) => {
-    // Of several rules for a host, any may be the one that Istio applies.
-    const rules = objects.filter(({ kind }) => kind === "DestinationRule");
-    for (const port of portsIn(objects).filter((one) => one !== HTTPS)) {
-      const isEncrypted = rules.length > 0 && rules.every(({ spec }) => originatedBy(spec, port));
-      if (!isEncrypted) plaintext.add(port);
-    }
-  };
-  await receiver.start();
-  return plaintext;
-}
-
-/** Returns the served ports, and those for which the rule has settings. */
-async function served({ receiver, time }: World): Promise<number[][]> {
-  await time.sleep(REACTION_TIME);
-  const objects = await receiver.objects();
-  const settings = specOf(objects, "DestinationRule").trafficPolicy?.portLevelSettings ?? [];
-  return [portsIn(objects), settings.map(({ port }: Json) => port.number)];
-}
-
-/** Maps each blocked object to the one that it waits for, or else to its code. */
-function blocksOf({ blocks }: SiteStream): Record<string, string> {
-  return Object.fromEntries(blocks.listed.map((one) => [keyOf(one), one.waitsFor ?? one.code]));
-}
 
 for (const mode of ["separate", "merge"] as const) {
   for (const kind of ["single", "replica"] as const) {
@@ -143,46 +74,6 @@ for (const mode of ["separate", "merge"] as const) {
           ]);
         },
       );
-    }
-  }
-
-  for (const edited of [[80], [80, 82]]) {
-    fullTest(
-      `replica, ${mode}: a renamed rule waits while the edit to ${edited} is denied`,
-      async () => {
-        await using world = new World("replica", mode, CONFINED);
-        const replica = world.receiver as Replica;
-        const plaintext = await watchPlaintext(world);
-        const site = await world.connect("a", service([80, 81]));
-        await served(world);
-        replica.deniedText = "p80";
-        const [entry, rule] = service(edited);
-        await world.publish(site, [entry!, { ...rule!, name: "shop/renamed" }]);
-        assertEquals([await served(world), [...plaintext]], [[[80, 81], [80, 81]], []]);
-
-        replica.deniedText = undefined;
-        assertEquals([await served(world), blocksOf(site)], [[edited, edited], {}]);
-      },
-    );
-  }
-
-  for (const refused of ["ServiceEntry", "DestinationRule"] as const) {
-    for (const edited of [[80], [80, 82], [80, 81, 82]]) {
-      const title = `replica, ${mode}: the edit to ${edited} survives a failing ${refused} webhook`;
-      fullTest(title, async () => {
-        await using world = new World("replica", mode, CONFINED);
-        const replica = world.receiver as Replica;
-        const plaintext = await watchPlaintext(world);
-        const site = await world.connect("a", service([80, 81]));
-        await served(world);
-        replica.refusing = refused;
-        await world.publish(site, service(edited));
-        await served(world);
-
-        replica.refusing = undefined;
-        assertEquals(await served(world), [edited, edited]);
-        assertEquals([blocksOf(site), [...plaintext]], [{}, []]);
-      });
     }
   }
 }

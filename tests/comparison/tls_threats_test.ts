@@ -154,15 +154,17 @@ for (
   });
 }
 
-fullTest("tls threats, replica: a site does not join a host whose TLS is cancelled", async () => {
-  await using world = new World("replica", "merge");
-  await world.receiver.start();
-  await world.connect("a", PAY);
-  await served(world);
-  const remove = await create(world, RIVAL);
-  const member = await world.connect("b", [entry("10.2.0.1"), rule(TLS)]);
-  assertEquals([await served(world), blocksOf(member)[ENTRY]], [["10.1.0.1"], "conflict"]);
+for (const kind of ["single", "replica"] as const) {
+  fullTest(`tls threats, ${kind}: a site does not join a host whose TLS is cancelled`, async () => {
+    await using world = new World(kind, "merge");
+    await world.receiver.start();
+    await world.connect("a", PAY);
+    await served(world);
+    const remove = await add(world, kind, RIVAL);
+    const member = await world.connect("b", [entry("10.2.0.1"), rule(TLS)]);
+    assertEquals([await served(world), blocksOf(member)[ENTRY]], [["10.1.0.1"], "conflict"]);
 
-  await remove();
-  assertEquals([await served(world), blocksOf(member)], [["10.1.0.1", "10.2.0.1"], {}]);
-});
+    await remove();
+    assertEquals([await served(world), blocksOf(member)], [["10.1.0.1", "10.2.0.1"], {}]);
+  });
+}

@@ -1,55 +1,18 @@
 /** Neither kind of receiver serves a new entry before the rule that makes its callers encrypt. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { keyOf } from "../../lib/base/model/blocks.ts";
-import { makesCallersEncrypt } from "../../lib/base/model/rule_tls.ts";
-import { covers } from "../../lib/base/model/wildcard.ts";
 import { fullTest } from "../scale.ts";
-import type { Json } from "./memory_api.ts";
-import { memoryCluster, type Replica } from "./replica.ts";
+import { memoryCluster } from "./replica.ts";
 import type { IstioObject, SiteStream } from "./streams.ts";
-import {
-  addressesIn,
-  blocksOf,
-  ENTRY,
-  entry,
-  HOST,
-  REACTION_TIME,
-  RULE,
-  served,
-} from "./tls_service.ts";
+import { confinement, rule, SIMPLE, watchPlaintext, WITH_FILE } from "./tls_rules.ts";
+import { blocksOf, ENTRY, entry, HOST, REACTION_TIME, RULE, served } from "./tls_service.ts";
 import { World } from "./world.ts";
-
-const RULES_PATH = "/apis/networking.istio.io/v1/namespaces/shop/destinationrules";
-const SIMPLE = { mode: "SIMPLE" };
-/** A confined site needs a grant for it. */
-const WITH_FILE = { mode: "SIMPLE", caCertificates: "/etc/pay/ca.crt" };
-
-function rule(tls: object, name = "pay", host = HOST): IstioObject {
-  return { kind: "DestinationRule", name: `shop/${name}`, spec: { host, trafficPolicy: { tls } } };
-}
 
 const ROUTE: IstioObject = {
   kind: "VirtualService",
   name: "shop/pay",
   spec: { hosts: [HOST], http: [{ route: [{ destination: { host: HOST } }], timeout: "5s" }] },
 };
-
-function confinement(hosts: string[], fields: string[] = []): { from: object[] } {
-  return { from: [{ source: "*", confined: true, namespaces: ["shop"], hosts, fields }] };
-}
-
-/** Starts the receiver. The result collects each address that was ever served without TLS. */
-async function watchPlaintext({ receiver }: World): Promise<Set<string>> {
-  const plaintext = new Set<string>();
-  receiver.onWrite = (objects) => {
-    const isEncrypted = objects.some(({ kind, spec }) =>
-      kind === "DestinationRule" && covers(spec.host, HOST) && makesCallersEncrypt(spec)
-    );
-    for (const address of isEncrypted ? [] : addressesIn(objects)) plaintext.add(address);
-  };
-  await receiver.start();
-  return plaintext;
-}
 
 /** A change of grants ends every stream, so the site connects again. */
 async function grantFiles(
@@ -102,6 +65,33 @@ for (const kind of ["single", "replica"] as const) {
         assertEquals([await served(world), blocksOf(site)], [["10.1.0.1"], { [RULE]: "rejected" }]);
       },
     );
+
+    Deno.test(`${title}: a new port is written after the rule that encrypts it`, async () => {
+      await using world = new World(kind, mode, confinement(["*.pay.test"]));
+      const withPorts = (numbers: number[]): IstioObject[] => {
+        const ports = numbers.map((number) => ({ number, name: `p${number}`, protocol: "HTTP" }));
+        const portLevelSettings = numbers.map((number) => ({ port: { number }, tls: SIMPLE }));
+        const base = entry("10.1.0.1");
+        return [
+          { ...base, spec: { ...base.spec, ports } },
+          { ...rule(SIMPLE), spec: { host: HOST, trafficPolicy: { portLevelSettings } } },
+        ];
+      };
+      const seen = new Set<string>();
+      world.receiver.onWrite = (objects) => {
+        const specOf = (kind: string) => objects.find((one) => one.kind === kind)?.spec;
+        const ports = specOf("ServiceEntry")?.ports.length ?? 0;
+        const encrypted = specOf("DestinationRule")?.trafficPolicy.portLevelSettings.length ?? 0;
+        if (ports > 0) seen.add(`${ports} served, ${encrypted} encrypted`);
+      };
+      await world.receiver.start();
+      for (const numbers of [[80], [80, 81]]) {
+        await world.connect("a", withPorts(numbers));
+        assertEquals(await served(world), ["10.1.0.1"]);
+      }
+      const expected = ["1 served, 1 encrypted", "1 served, 2 encrypted", "2 served, 2 encrypted"];
+      assertEquals([...seen], expected);
+    });
 
     fullTest(`${title}: a served entry stays, also after a rename and a restart`, async () => {
       await using world = new World(kind, mode, confinement(["*.pay.test"]));
@@ -177,77 +167,5 @@ for (const kind of ["single", "replica"] as const) {
 
     await grantFiles(world, [HOST], "b", objects);
     assertEquals([await served(world), [...plaintext]], [["10.2.0.1"], ["10.1.0.1"]]);
-  });
-}
-
-for (const mode of ["separate", "merge"] as const) {
-  Deno.test(`replica, ${mode}: a new entry waits while a webhook denies its rule`, async () => {
-    await using world = new World("replica", mode, confinement(["*.pay.test"]));
-    const replica = world.receiver as Replica;
-    replica.deniedText = "SIMPLE";
-    const plaintext = await watchPlaintext(world);
-    const site = await world.connect("a", [entry("10.1.0.1"), rule(SIMPLE)]);
-    assertEquals([await served(world), await replica.objects()], [[], []]);
-    assertEquals(blocksOf(site), { [RULE]: "rejected", [ENTRY]: RULE });
-
-    replica.deniedText = undefined;
-    assertEquals([await served(world), blocksOf(site), [...plaintext]], [["10.1.0.1"], {}, []]);
-  });
-
-  Deno.test(`replica, ${mode}: a new port is written after the rule that encrypts it`, async () => {
-    await using world = new World("replica", mode, confinement(["*.pay.test"]));
-    const withPorts = (numbers: number[]): IstioObject[] => {
-      const ports = numbers.map((number) => ({ number, name: `p${number}`, protocol: "HTTP" }));
-      const portLevelSettings = numbers.map((number) => ({ port: { number }, tls: SIMPLE }));
-      const base = entry("10.1.0.1");
-      return [
-        { ...base, spec: { ...base.spec, ports } },
-        { ...rule(SIMPLE), spec: { host: HOST, trafficPolicy: { portLevelSettings } } },
-      ];
-    };
-    const seen = new Set<string>();
-    world.receiver.onWrite = (objects) => {
-      const specOf = (kind: string) => objects.find((one) => one.kind === kind)?.spec;
-      const ports = specOf("ServiceEntry")?.ports.length ?? 0;
-      const encrypted = specOf("DestinationRule")?.trafficPolicy.portLevelSettings.length ?? 0;
-      if (ports > 0) seen.add(`${ports} served, ${encrypted} encrypted`);
-    };
-    await world.receiver.start();
-    for (const numbers of [[80], [80, 81]]) {
-      await world.connect("a", withPorts(numbers));
-      assertEquals(await served(world), ["10.1.0.1"]);
-    }
-    const expected = ["1 served, 1 encrypted", "1 served, 2 encrypted", "2 served, 2 encrypted"];
-    assertEquals([...seen], expected);
-  });
-
-  fullTest(`replica, ${mode}: the retry of a failed entry does not overtake its rule`, async () => {
-    await using world = new World("replica", mode, confinement(["*.pay.test"]));
-    const replica = world.receiver as Replica;
-    replica.refusing = "ServiceEntry";
-    const plaintext = await watchPlaintext(world);
-    const site = await world.connect("a", [entry("10.1.0.1"), rule(SIMPLE)]);
-    assertEquals(await served(world), []);
-
-    replica.refusing = undefined;
-    assertEquals([await served(world), blocksOf(site), [...plaintext]], [["10.1.0.1"], {}, []]);
-  });
-
-  fullTest(`replica, ${mode}: a rule with TLS that Pinnace does not manage is enough`, async () => {
-    await using world = new World("replica", mode);
-    const put = (method: string, path: string, tls: object) => {
-      const json = JSON.stringify({ metadata: { name: "pay" }, spec: rule(tls).spec });
-      return world.cluster.send({ method, path, json } as Json, undefined as Json);
-    };
-    await put("POST", RULES_PATH, { mode: "DISABLE" });
-    await world.receiver.start();
-    const site = await world.connect("a", [entry("10.1.0.1"), rule(WITH_FILE)]);
-    assertEquals([await served(world), blocksOf(site)], [[], {
-      [RULE]: "conflict",
-      [ENTRY]: RULE,
-    }]);
-
-    await put("PUT", `${RULES_PATH}/pay`, SIMPLE);
-    assertEquals([await served(world), blocksOf(site)], [["10.1.0.1"], { [RULE]: "conflict" }]);
   });
 }

@@ -4,8 +4,16 @@
  * @module
  */
 import { keyOf } from "../../lib/base/model/blocks.ts";
+import { namespaceOf } from "../../lib/base/model/resource.ts";
 import { UNHEALTHY_LABEL } from "../../lib/base/model/shared_hosts.ts";
-import { type Host, HOSTS, type Service, type SiteName } from "./events.ts";
+import {
+  type Case,
+  type Host,
+  HOSTS,
+  type Namespace,
+  type Service,
+  type SiteName,
+} from "./events.ts";
 import type { Json } from "./memory_api.ts";
 import type { IstioObject, ServedObject } from "./streams.ts";
 
@@ -36,6 +44,12 @@ export interface View {
   readonly versions: readonly string[];
 }
 
+/** `namespace` is the name of the first. */
+export interface Setup extends Pick<Case, "ports" | "wildcard"> {
+  readonly namespace: string;
+}
+
+const SECOND_SUFFIX = "-second";
 const SOURCE_PREFIX = "site-";
 const WITHDRAWN_RULE = "receive/withdrawn";
 const FIRST_PORT = 8001;
@@ -47,6 +61,20 @@ export function sourceOf(site: SiteName): string {
   return SOURCE_PREFIX + site;
 }
 
+export function namespaceName(first: string, namespace: Namespace): string {
+  return namespace === "first" ? first : first + SECOND_SUFFIX;
+}
+
+export function isEntryOf(key: string, { namespace, name }: Service): boolean {
+  return key.startsWith("ServiceEntry ") && key.endsWith(`/${name}`) &&
+    key.includes(`${SECOND_SUFFIX}/`) === (namespace === "second");
+}
+
+function hostName(host: Host, { wildcard }: Setup): string {
+  if (wildcard === undefined) return `${host}.test`;
+  return `${host === wildcard ? "*" : host}.${wildcard}.test`;
+}
+
 /**
  * Returns all objects of a site. One entry is its own, so that the mass-deletion guard never meets
  * an empty file.
@@ -54,15 +82,15 @@ export function sourceOf(site: SiteName): string {
 export function objectsOf(
   site: SiteName,
   service: Service | undefined,
-  { namespace, ports }: { readonly namespace: string; readonly ports: number },
+  setup: Setup,
 ): IstioObject[] {
   // Half of the sites export to "*", which must make no difference.
   const exported = site === "a" || site === "c" ? { exportTo: ["*"] } : {};
   const entry = (name: string, host: string, numbers: number[], endpoints: object[]) => ({
     kind: "ServiceEntry" as const,
-    name: `${namespace}/${name}`,
+    name,
     spec: {
-      hosts: [`${host}.test`],
+      hosts: [host],
       ports: numbers.map((number) => ({ number, name: `http-${number}`, protocol: "HTTP" })),
       location: "MESH_INTERNAL",
       resolution: "STATIC",
@@ -71,16 +99,19 @@ export function objectsOf(
     },
   });
   const addressOf = (last: number) => `10.${site.charCodeAt(0) - LETTER_OFFSET}.0.${last}`;
-  const own = entry(`own-${site}`, `own-${site}`, [80], [{ address: addressOf(100) }]);
+  const ownName = `${setup.namespace}/own-${site}`;
+  const own = entry(ownName, `own-${site}.test`, [80], [{ address: addressOf(100) }]);
   if (service === undefined) return [own];
   const { name, host, port, isFailing, rule, rulePrefix } = service;
   const labels = isFailing ? { [UNHEALTHY_LABEL]: "true" } : {};
   const endpoints = service.endpoints.map((last) => ({ address: addressOf(last), labels }));
-  const leadingPorts = Array.from({ length: ports - 1 }, (_, at) => FIRST_PORT + at);
-  const objects: IstioObject[] = [own, entry(name, host, [...leadingPorts, port], endpoints)];
+  const { ports = 1 } = setup;
+  const numbers = [...Array.from({ length: ports - 1 }, (_, at) => FIRST_PORT + at), port];
+  const namespace = namespaceName(setup.namespace, service.namespace);
+  const objects = [own, entry(`${namespace}/${name}`, hostName(host, setup), numbers, endpoints)];
   if (rule === 0) return objects;
   const trafficPolicy = { connectionPool: { tcp: { maxConnections: rule } } };
-  const spec = { host: `${host}.test`, trafficPolicy, ...exported };
+  const spec = { host: hostName(host, setup), trafficPolicy, ...exported };
   return [...objects, {
     kind: "DestinationRule",
     name: `${namespace}/${rulePrefix}-${host}`,
@@ -88,20 +119,24 @@ export function objectsOf(
   }];
 }
 
-export function hostsOf(objects: readonly ServedObject[]): Hosts {
-  const specsOf = (kind: string) => objects.flatMap((one) => one.kind === kind ? one.spec : []);
-  const endpointsOf = ({ endpoints = [], workloadSelector }: Json): Json[] => {
+export function hostsOf(objects: readonly ServedObject[], setup: Setup): Hosts {
+  const ofKind = (kind: string) => objects.filter((one) => one.kind === kind);
+  const endpointsOf = (
+    { name, spec: { endpoints = [], workloadSelector } }: ServedObject,
+  ): Json[] => {
     if (workloadSelector === undefined) return endpoints;
     const selector = Object.entries(workloadSelector.labels);
-    return specsOf("WorkloadEntry")
+    return ofKind("WorkloadEntry")
+      .flatMap((one) => namespaceOf(one.name) === namespaceOf(name) ? one.spec : [])
       .filter(({ labels = {} }) => selector.every(([key, value]) => labels[key] === value));
   };
   return byHost((host) => {
-    const entries = entriesOf(objects, host);
-    const rules = specsOf("DestinationRule").filter((spec) => spec.host === `${host}.test`);
+    const entries = entriesOf(objects, hostName(host, setup));
+    const rules = ofKind("DestinationRule").map(({ spec }) => spec)
+      .filter((spec) => spec.host === hostName(host, setup));
     return {
       owners: [...new Set(entries.map(({ owner }) => siteOf(owner!)))].sort(),
-      endpoints: entries.flatMap(({ spec }) => endpointsOf(spec)).map(describeEndpoint).sort(),
+      endpoints: entries.flatMap(endpointsOf).map(describeEndpoint).sort(),
       ports: entries.flatMap(({ spec }) => spec.ports).map(({ number }) => number).sort(),
       rules: rules.map((spec) => spec.trafficPolicy.connectionPool.tcp.maxConnections).sort(),
     };
@@ -120,9 +155,10 @@ export function isRuleFor(key: string, host: Host): boolean {
 export function withdrawnOf(
   objects: readonly ServedObject[],
   findings: readonly Json[],
+  setup: Setup,
 ): View["withdrawn"] {
   return byHost((host) => {
-    const names = entriesOf(objects, host).map(({ name }) => name);
+    const names = entriesOf(objects, hostName(host, setup)).map(({ name }) => name);
     const sources: string[] = findings
       .filter(({ rule, subject }) => rule === WITHDRAWN_RULE && names.includes(subject))
       .flatMap(({ message }) => message.match(new RegExp(`${SOURCE_PREFIX}\\w`, "g")));
@@ -130,10 +166,8 @@ export function withdrawnOf(
   });
 }
 
-function entriesOf(objects: readonly ServedObject[], host: Host): ServedObject[] {
-  return objects.filter(({ kind, spec }) =>
-    kind === "ServiceEntry" && spec.hosts.includes(`${host}.test`)
-  );
+function entriesOf(objects: readonly ServedObject[], host: string): ServedObject[] {
+  return objects.filter(({ kind, spec }) => kind === "ServiceEntry" && spec.hosts.includes(host));
 }
 
 function byHost<T>(read: (host: Host) => T): Record<Host, T> {

@@ -2,7 +2,7 @@
  * Every route serves what the five rules demand, after random events. `SEED=7` sets the first seed;
  * `seeds.ts` runs more, and replays a failure.
  */
-import { assert, fail } from "@std/assert";
+import { assert, assertEquals, fail } from "@std/assert";
 import { fullTest, scaled } from "../scale.ts";
 import { SEED } from "../seed.ts";
 import { BLOCK_CASES } from "./cases/blocks.ts";
@@ -33,6 +33,11 @@ Deno.test("the manual states each exception to the five rules", () => {
     const text = Deno.readTextFileSync(new URL(`../../docs/${page}`, import.meta.url));
     assert(text.replace(/\s+/g, " ").includes(sentence), `${page} lacks: ${sentence}`);
   }
+});
+
+Deno.test("the list of exceptions to the five rules only shrinks", () => {
+  // Lower this when you delete an exception. Mend a new loss, or refuse the edit that causes it.
+  assertEquals(EXCEPTIONS.length, 12);
 });
 
 Deno.test("the five rules hold after random events", () => judgeSeeds(SEED, SEED + QUICK_COUNT));

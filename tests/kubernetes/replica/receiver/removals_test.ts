@@ -1,7 +1,7 @@
 /** An entry that cannot be deleted still gets requests, which need its rule. */
 import { assertEquals } from "@std/assert";
-import { jsonResponse } from "./memory_api.ts";
-import { World } from "./world.ts";
+import { jsonResponse } from "../../../comparison/memory_api.ts";
+import { World } from "../../../comparison/world.ts";
 
 function service(name) {
   const host = `${name}.example.org`;

@@ -1,7 +1,7 @@
 /** A rule that Pinnace does not manage gets a warning if it can cancel a key other than `tls`. */
 import { assertEquals, assertMatch } from "@std/assert";
-import { CANCELLED_KEY_RULE } from "../../lib/base/model/blocks.ts";
-import { World } from "./world.ts";
+import { CANCELLED_KEY_RULE } from "../../../../lib/base/model/blocks.ts";
+import { World } from "../../../comparison/world.ts";
 
 const HOST = "pay.shop.svc.cluster.local";
 const RULES = "/apis/networking.istio.io/v1/namespaces/shop/destinationrules";

@@ -1,9 +1,9 @@
 /** A replica that may not read Services warns of that, and still answers its sites. */
 import { assertEquals, assertMatch } from "@std/assert";
-import { SERVICE_HOST_RULE } from "../../lib/base/model/service_clash.ts";
-import { jsonResponse } from "./memory_api.ts";
-import { memoryCluster } from "./replica.ts";
-import { World } from "./world.ts";
+import { SERVICE_HOST_RULE } from "../../../../lib/base/model/service_clash.ts";
+import { jsonResponse } from "../../../comparison/memory_api.ts";
+import { memoryCluster } from "../../../comparison/replica.ts";
+import { World } from "../../../comparison/world.ts";
 
 const ENTRY = {
   kind: "ServiceEntry",

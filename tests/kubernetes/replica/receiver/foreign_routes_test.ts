@@ -1,6 +1,6 @@
 /** A route that Pinnace does not manage delays no edit, but gets a warning once it is broken. */
 import { assertEquals, assertMatch } from "@std/assert";
-import { World } from "./world.ts";
+import { World } from "../../../comparison/world.ts";
 
 const HOST = "pos.shop.svc.cluster.local";
 const ROUTES = "/apis/networking.istio.io/v1/namespaces/shop/virtualservices";

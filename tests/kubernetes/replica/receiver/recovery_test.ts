@@ -1,11 +1,16 @@
 /** After an outage of the API server, a replica delays what istiod might see only in part. */
 import { assertEquals } from "@std/assert";
-import { RECOVERY_TIME } from "../../lib/kubernetes/sink/live/recovery.ts";
-import { describeServed, plainEntry, primaryService, switchRoute } from "../primary_objects.ts";
-import { jsonResponse } from "./memory_api.ts";
-import { type Cluster, memoryCluster } from "./replica.ts";
-import type { IstioObject } from "./streams.ts";
-import { World } from "./world.ts";
+import { RECOVERY_TIME } from "../../../../lib/kubernetes/sink/live/recovery.ts";
+import {
+  describeServed,
+  plainEntry,
+  primaryService,
+  switchRoute,
+} from "../../../primary_objects.ts";
+import { jsonResponse } from "../../../comparison/memory_api.ts";
+import { type Cluster, memoryCluster } from "../../../comparison/replica.ts";
+import type { IstioObject } from "../../../comparison/streams.ts";
+import { World } from "../../../comparison/world.ts";
 
 /** Milliseconds. */
 const OUTAGE = 20_000;

@@ -1,7 +1,16 @@
 /** A source that is not confined does not get the host of a Kubernetes Service either. */
 import { assertEquals, assertMatch } from "@std/assert";
-import { blocksOf, create, ENTRY, entry, LIMIT, RULE, rule, served } from "./tls_service.ts";
-import { World } from "./world.ts";
+import {
+  blocksOf,
+  create,
+  ENTRY,
+  entry,
+  LIMIT,
+  RULE,
+  rule,
+  served,
+} from "../../../comparison/tls_service.ts";
+import { World } from "../../../comparison/world.ts";
 
 const HOST = "pay.shop.svc.cluster.local";
 const SERVICE = { kind: "Service", name: "shop/pay", spec: {} };

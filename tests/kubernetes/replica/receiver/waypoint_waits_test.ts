@@ -1,11 +1,20 @@
 /** In ambient mode, a new service with TLS gets its endpoints only once it has a waypoint. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { PROBE_NAME } from "../../lib/kubernetes/sink/ambient/probe.ts";
-import { fullTest } from "../scale.ts";
-import type { Json } from "./memory_api.ts";
-import { memoryCluster } from "./replica.ts";
-import { blocksOf, ENTRY, entry, HOST, LIMIT, rule, served, TLS } from "./tls_service.ts";
-import { World } from "./world.ts";
+import { PROBE_NAME } from "../../../../lib/kubernetes/sink/ambient/probe.ts";
+import { fullTest } from "../../../scale.ts";
+import type { Json } from "../../../comparison/memory_api.ts";
+import { memoryCluster } from "../../../comparison/replica.ts";
+import {
+  blocksOf,
+  ENTRY,
+  entry,
+  HOST,
+  LIMIT,
+  rule,
+  served,
+  TLS,
+} from "../../../comparison/tls_service.ts";
+import { World } from "../../../comparison/world.ts";
 
 const PAY = [entry("10.1.0.1"), rule(TLS)];
 const WAITING = { [ENTRY]: "deferred" };

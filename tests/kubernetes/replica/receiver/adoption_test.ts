@@ -1,10 +1,19 @@
 /** The first remedy for an object that exists from kubectl hands it over, and nothing else does. */
 import { assert, assertEquals, assertMatch, assertNotMatch } from "@std/assert";
-import { siteLines } from "../../lib/app/cli/fleet/text.ts";
-import { kindByName } from "../../lib/base/model/kind.ts";
-import type { IstioObject, SiteStream } from "./streams.ts";
-import { blocksOf, ENTRY, entry, HOST, LIMIT, RULE, rule, served } from "./tls_service.ts";
-import { World } from "./world.ts";
+import { siteLines } from "../../../../lib/app/cli/fleet/text.ts";
+import { kindByName } from "../../../../lib/base/model/kind.ts";
+import type { IstioObject, SiteStream } from "../../../comparison/streams.ts";
+import {
+  blocksOf,
+  ENTRY,
+  entry,
+  HOST,
+  LIMIT,
+  RULE,
+  rule,
+  served,
+} from "../../../comparison/tls_service.ts";
+import { World } from "../../../comparison/world.ts";
 
 const OWN_HOST = "pay.shop.svc.cluster.local";
 const CONFINED = {
