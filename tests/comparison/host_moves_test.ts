@@ -123,7 +123,9 @@ for (const kind of ["single", "replica"] as const) {
 
     site.publish([...objectsOf({ ...giver, hosts: ["a.test", "b.test"] }), ...taker]);
     await time.sleep(REACTION_TIME);
-    assertEquals(site.blocks.get("ServiceEntry shop/files")?.code, "staged");
+    // Only a replica cannot see whether the other site is leaving.
+    const wait = kind === "replica" ? "staged" : undefined;
+    assertEquals(site.blocks.get("ServiceEntry shop/files")?.code, wait);
     await time.sleep(REACTION_TIME);
     assertEquals([losses, site.blocks.listed], [[], []]);
   });

@@ -162,7 +162,9 @@ for (const kind of ["single", "replica"] as const) {
     await served(world);
     const remove = await add(world, kind, RIVAL);
     const member = await world.connect("b", [entry("10.2.0.1"), rule(TLS)]);
-    assertEquals([await served(world), blocksOf(member)[ENTRY]], [["10.1.0.1"], "conflict"]);
+    assertEquals(await served(world), ["10.1.0.1"]);
+    const { code, waitsFor } = member.blocks.get(ENTRY)!;
+    assertEquals([code, waitsFor], ["conflict", kind === "single" ? RULE : undefined]);
 
     await remove();
     assertEquals([await served(world), blocksOf(member)], [["10.1.0.1", "10.2.0.1"], {}]);

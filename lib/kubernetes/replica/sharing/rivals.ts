@@ -37,6 +37,7 @@ import { canonicalHost } from "../../../sources/grants/hosts.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { hostMark } from "../lease_offers.ts";
 import { rulesOfAbsentMembers } from "./absent_members.ts";
+import { marksOfKeptEntries } from "./kept_copies.ts";
 import { claimMarksOf, markOfLive, marksOfGenerated, marksOfSent } from "./copies.ts";
 import { findCopyHeirs, type HeirInput, offeringOf } from "./copy_heirs.ts";
 import { hostsOfRule } from "./handover.ts";
@@ -99,6 +100,7 @@ export class SourceRivals implements Rivals {
     const offers = new Set([
       ...site?.votes ?? [],
       ...offersOf(plan, input),
+      ...marksOfKeptEntries(plan, input, this.#options.recorded()?.marks),
       ...rules?.equal.flatMap(marksOfSent) ?? [],
       ...waiting,
       ...site ? [...joinOffersOf(plan, input), ...stageMarksOf(plan, input)] : [],
