@@ -26,7 +26,7 @@ if (runsInFull("cluster_move at a waypoint, and with a receiver of the last rele
   );
 
   interopTest(
-    "cluster_move: a receiver of the last release needs no further grant",
+    "cluster_move: no request fails at a receiver of the last release",
     [...SIDECAR, releasePeer(LAST_RELEASE)],
     () => runInOwnNetwork(MAIN, HOSTS, ["old receiver"]),
   );

@@ -2,6 +2,7 @@
 import { assertEquals, assertNotEquals, assertObjectMatch } from "@std/assert";
 import { profileSchema } from "../../lib/sites/enrol/profile.ts";
 import { readPort, readTunnel } from "../../lib/kubernetes/replica/tunnel/records.ts";
+import { assertSecondMachines, filesOf, HELD_TAKEOVER } from "./fixtures/machines.ts";
 import { assertRecordsAreWhole, Sites } from "./fixtures/sites.ts";
 import {
   clusterFixtureUrl,
@@ -18,19 +19,18 @@ import { KUBE_PEERS } from "./lib/kube.ts";
 import { LEASES, pathOf, SERVICE_ENTRIES, WORKLOAD_ENTRIES } from "./lib/kube_resources.ts";
 import {
   CLUSTER_RELEASES,
+  defaultsOf,
   LAST_RELEASE,
   releaseLaunch,
   releasePeer,
   STAGING_RELEASES,
+  STANDBY_RELEASES,
   TUNNEL_RELEASES,
 } from "./lib/releases.ts";
 import { slowClaim } from "./kubernetes/failover.ts";
 import { LIVENESS } from "./kubernetes/liveness.ts";
 import { SITE_RECORDS } from "./kubernetes/site_records.ts";
 import { onlyInFull } from "../scale.ts";
-
-/** What releases up to 0.8.0 wrote by default. */
-const EXPORTED = { exportTo: ["*"] };
 
 const OLD = releaseLaunch(LAST_RELEASE);
 
@@ -84,7 +84,7 @@ async function missingNamespace(s, edgeLaunch, replicaLaunch) {
 }
 
 async function upgradedSink(s) {
-  const services = s.services({ kept: A, removed: A }, EXPORTED);
+  const services = s.services({ kept: A, removed: A });
   const edge = await s.start({ services }, OLD);
   await edge.synced();
   await edge.stop();
@@ -121,7 +121,7 @@ async function recordedObjects(s, release) {
   const fixture = await restore(s, clusterFixtureUrl(release));
   const { namespace, objects } = fixture;
   const [direct, dialling] = [fixture.direct, fixture.dialling].map((config) => (
-    { ...config, services: config.services.map((one) => ({ ...EXPORTED, ...one })) }
+    { ...config, services: config.services.map((one) => ({ ...defaultsOf(release), ...one })) }
   ));
   const edges = await startSite(s, { namespace, direct, dialling });
   assertEquals(await s.writes(), []);
@@ -211,6 +211,24 @@ async function recordedCopy(s, release) {
   await edge.synced();
 }
 
+/** The sites return with the files of their second machines, which must change nothing. */
+async function recordedMachines(s, release) {
+  const { namespace } = await restore(s, clusterFixtureUrl(release, "-machines"));
+  const kinds = ["ServiceEntry", "WorkloadEntry", "DestinationRule", "VirtualService"];
+  const read = () => Promise.all(kinds.map((kind) => s.kube.list(RECORDED[kind], namespace)));
+  const recorded = await read();
+  assertEquals(recorded.at(-1)[0].spec.http[0].route.map(({ weight }) => weight), [50, 50]);
+  const sites = await Sites.create(s.stack, namespace);
+  const replica = await startEnrollingReplica(s, sites);
+  await replica.expect("the fleet", () => assertSecondMachines(replica).then(() => true));
+
+  const files = filesOf(namespace);
+  for (const site of ["osl", "rig"]) await sites.issueFromNow(site);
+  await (await sites.launch("osl", files.osl2, false)).synced();
+  await (await sites.launch("rig", files.rig2, false)).behind(HELD_TAKEOVER);
+  assertEquals(await read(), recorded);
+}
+
 /** One replica writes the endpoints that lead to the other's tunnel. */
 async function mixedTunnels(s) {
   const world = await TunnelWorld.create(s);
@@ -240,6 +258,10 @@ for (const release of CLUSTER_RELEASES) {
 for (const release of STAGING_RELEASES) {
   scenarios[`a copy that a Lease of ${release} offers takes over`] = (s) =>
     recordedCopy(s, release);
+}
+for (const release of STANDBY_RELEASES) {
+  scenarios[`second machines, a held takeover and a move of ${release} stay as they are`] = (s) =>
+    recordedMachines(s, release);
 }
 Object.assign(scenarios, {
   "tunnels carry traffic between old and new ends and replicas": mixedTunnels,

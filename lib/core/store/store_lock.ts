@@ -13,7 +13,7 @@ export interface StoreOwner {
   readonly host: string;
   /** Time at which it acquired the lock, in ISO 8601 format. */
   readonly started: string;
-  /** Its release. Earlier releases do not record it. */
+  /** Its release. `invite --second` of 0.9.0 refuses a receiver that states none. */
   readonly version?: string;
 }
 
@@ -104,17 +104,6 @@ export function isStoreFree(folder: string): boolean {
   }
 }
 
-/** Returns the process that holds the store. Undefined if none does, or its lock cannot be read. */
-export async function storeOwner(folder: string): Promise<StoreOwner | undefined> {
-  try {
-    (await holdStore(folder))?.[Symbol.dispose]();
-    return undefined;
-  } catch (error) {
-    if (error instanceof StoreLockedError) return error.owner;
-    throw error;
-  }
-}
-
 /**
  * Unlocks and closes a file. Closing alone leaves the lock with any child process that is just
  * starting, which shares the open file until it runs its program.
@@ -157,15 +146,8 @@ async function readOwner(file: Deno.FsFile): Promise<StoreOwner | undefined> {
   try {
     await file.seek(0, Deno.SeekMode.Start);
     const length = await file.read(bytes) ?? 0;
-    const { pid, host, started, version } = JSON.parse(
-      new TextDecoder().decode(bytes.subarray(0, length)),
-    );
-    return {
-      pid: Number(pid),
-      host: String(host),
-      started: String(started),
-      ...(typeof version === "string" && { version }),
-    };
+    const { pid, host, started } = JSON.parse(new TextDecoder().decode(bytes.subarray(0, length)));
+    return { pid: Number(pid), host: String(host), started: String(started) };
   } catch {
     return undefined; // empty, partly written, or locked on Windows, where a lock blocks reads
   }

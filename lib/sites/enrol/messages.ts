@@ -45,8 +45,6 @@ export const answerSchema = z.discriminatedUnion("type", [
     cas: z.string(),
     certificate: z.string(),
     namespace: namespaceSchema,
-    /** Always true. Without it, `join` of 0.8.0 writes a file that exports every service to all. */
-    acceptsEitherExport: z.boolean().optional(),
   }),
   z.object({
     type: z.enum(["refused", "unavailable"]),

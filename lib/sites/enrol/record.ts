@@ -67,16 +67,13 @@ const recordSchema = z.object({
   source: sourceSchema,
   /** Set by a join. They outlast a revocation, so that the site's objects stay. */
   grants: unpackedGrants.optional(),
-  /** Set by a join, for another machine to inherit. The previous release drops it. */
+  /** Set by a join, for another machine to inherit. Releases before 0.9.0 stored none. */
   sink: sinkSchema.optional(),
   /** The first machine's unused invitation. */
   invitation: invitationSchema.extend({ grants: unpackedGrants, sink: sinkSchema.optional() })
     .optional(),
   credential: credentialSchema.optional(),
-  /**
-   * The second machine. Empty once it alone has been revoked. The previous release refuses its key,
-   * and drops it when it writes the record.
-   */
+  /** The second machine. Empty once it alone has been revoked. */
   second: z.object({
     invitation: invitationSchema.optional(),
     credential: credentialSchema.optional(),

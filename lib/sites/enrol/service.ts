@@ -91,7 +91,7 @@ export class EnrolService {
     }
     if (event === "joined") this.#refundJoin(clientOfAddress(address));
     const namespace = grants!.namespaces[0]!;
-    return { type: "issued", cas, certificate, namespace, acceptsEitherExport: true };
+    return { type: "issued", cas, certificate, namespace };
   }
 
   /** A token works once, so joins need not count against an address that many sites share. */

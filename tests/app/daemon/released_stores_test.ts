@@ -17,17 +17,21 @@ import { RetainedTargets } from "../../../lib/sites/tunnel/retained_targets.ts";
 import { FakeIstiod } from "../../core/rollout/stages/fake_istiod.ts";
 import { folder, pinnace } from "../cli/command.ts";
 import { ENDING_FILES } from "../../interop/fixtures/endings.ts";
+import { assertSecondMachines, HELD_TAKEOVER } from "../../interop/fixtures/machines.ts";
 import { PRIMARY, SPARED } from "../../interop/fixtures/primary.ts";
 import { assertRecordsAreWhole, Sites } from "../../interop/fixtures/sites.ts";
 import { CHECKED, REMOVED_TARGET, STAGES } from "../../interop/fixtures/unfinished.ts";
 import { clusterFixtureUrl } from "../../interop/kubernetes/released_cluster.ts";
 import { freePort } from "../../interop/lib/ports.ts";
 import {
+  ALL_RELEASES,
+  defaultsOf,
   FILE_ENDING_RELEASES,
   ISTIOD_WATCH_RELEASES,
   PRIMARY_RELEASES,
   RELEASES,
   STAGING_RELEASES,
+  STANDBY_RELEASES,
   TUNNEL_RELEASES,
 } from "../../interop/lib/releases.ts";
 import { fullTest } from "../../scale.ts";
@@ -35,9 +39,6 @@ import { quickLaunch, Running } from "./running.ts";
 import { served } from "./served.ts";
 
 const ARCHIVES = fileURLToPath(new URL("../../testdata/stores/", import.meta.url));
-
-/** The default of releases up to 0.8.0, which their expected output has. */
-const EXPORTED = { exportTo: ["*"] };
 
 /** An upgrade finds its store in place, but an unpacked one would count as a restored backup. */
 async function markAsOriginal(store) {
@@ -54,6 +55,7 @@ function archiveOf(release) {
 async function unpack(name, stack) {
   const { path } = stack.use(await folder({}));
   execFileSync("tar", ["xzf", ARCHIVES + name], { cwd: path });
+  const release = ALL_RELEASES.find((one) => RELEASES[one].startsWith(name.split(".")[0]));
   const read = (file) => Deno.readTextFileSync(`${path}/${file}`);
   const open = async (role, one) => {
     await Deno.rename(`${path}/${role}.store`, one.store);
@@ -72,7 +74,7 @@ async function unpack(name, stack) {
     // Other included files are missing and no source connects, so only the store can answer.
     const config = load(read(`${role}/p.yaml`));
     for (const key of ["admin", "listen", "log", "sinks"]) delete config[key];
-    config.defaults = { ...EXPORTED, ...config.defaults };
+    config.defaults = { ...defaultsOf(release), ...config.defaults };
     const address = `127.0.0.1:${freePort()}`;
     config.receive &&= typeof config.receive === "string"
       ? address
@@ -127,7 +129,7 @@ for (const release of TUNNEL_RELEASES) {
     const sites = await Sites.create(stack, "shop");
     const hub = await sites.prepareReceiver();
     const { services, receive } = load(read("hub/p.yaml"));
-    await hub.write({ services, defaults: EXPORTED });
+    await hub.write({ services, defaults: defaultsOf(release) });
     await open("hub", hub.running);
     await hub.running.logged(/for Envoys: UDP port 53/);
     const records = new FileSiteStore(hub.running.store, new AbortController().signal);
@@ -240,5 +242,42 @@ for (const release of PRIMARY_RELEASES) {
       "yaml",
     );
     assertMatch(route.stdout, /weight: 2\n/);
+  });
+}
+
+for (const release of STANDBY_RELEASES) {
+  fullTest(
+    `released stores: ${release} keeps its second machines and a held takeover`,
+    async () => {
+      await using stack = new AsyncDisposableStack();
+      const { read, open } = await unpack(archiveOf(release), stack);
+      const receiver = await (await Sites.create(stack, "shop")).prepareReceiver();
+      await open("machines", receiver.running);
+      const expected = read("expected/machines.yaml");
+      assertEquals(await served(receiver.running), expected);
+      assertEquals(expected.match(/192\.0\.2\.\d/g).sort(), [
+        "192.0.2.2",
+        "192.0.2.3",
+        "192.0.2.4",
+      ]);
+      await assertSecondMachines(receiver);
+
+      const { alerts, sources } = await receiver.status();
+      assertMatch(alerts.find(({ kind }) => kind === "held").message, HELD_TAKEOVER);
+      await receiver.confirm(sources.find(({ held }) => held).held.id);
+      await receiver.expect(
+        "the deletion",
+        async () => !/till/.test(await served(receiver.running)),
+      );
+    },
+  );
+
+  fullTest(`released stores: ${release} keeps a move running`, async () => {
+    await using stack = new AsyncDisposableStack();
+    const { read, start } = await unpack(archiveOf(release), stack);
+    const expected = read("expected/second.yaml");
+    assertEquals(await served(await start("second")), expected);
+    assertEquals(expected.match(/weight: \d+/g), ["weight: 50", "weight: 50"]);
+    assertEquals((await served(await start("first"))).match(/192\.0\.2\.\d/g), ["192.0.2.1"]);
   });
 }

@@ -57,8 +57,7 @@ async function main(mesh: string | undefined): Promise<void> {
   } else if (mesh === "old receiver") {
     const world = await startWithSidecar(stack, true);
     await prepare(world);
-    // When the key is removed, that release deletes the machines' entry right after its route.
-    await settle(MOVES.map((options) => new Move(world, options).run(false)));
+    await settle(moveAll(world));
   } else {
     const world = await startWithSidecar(stack, false);
     await prepare(world, "pay", "audit");

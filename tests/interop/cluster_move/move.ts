@@ -38,12 +38,12 @@ export class Move {
     this.service = new KubeService(world.kube, options.name, options.portNames);
   }
 
-  async run(movesOut = true): Promise<void> {
+  async run(): Promise<void> {
     await this.save({});
     await using callers = new Callers(this.#world.client, this.#host);
     await callers.start(PROTOCOLS);
     await this.#moveIn(callers);
-    if (movesOut) await this.#moveOut(callers);
+    await this.#moveOut(callers);
   }
 
   /** Without `keys`, the service leaves the file. */

@@ -11,7 +11,7 @@ import type { Sites } from "../fixtures/sites.ts";
 import type { Instance } from "../kubernetes/instance.ts";
 import { ready } from "../kubernetes/replicas.ts";
 import { LAST_RELEASE, releaseLaunch } from "../lib/releases.ts";
-import { Bench, fails, succeeds } from "./bench.ts";
+import { Bench, succeeds } from "./bench.ts";
 
 /** `receiver` runs the last release. `whileUpgraded` gets an unused token for the second machine. */
 export async function upgradeAndGoBack(
@@ -22,10 +22,8 @@ export async function upgradeAndGoBack(
   const flags = sites.receiverFlags;
   const bench = new Bench(sites.folder, flags);
   const address = ["--address", `127.0.0.1:${sites.port}`];
-  const inviteCommand = (
-    flag: string,
-  ) => ["invite", "bru", flag, "-o", "json", ...address, ...flags];
-  const invite = async (flag: string) => JSON.parse(await succeeds(...inviteCommand(flag))).token;
+  const invite = async (flag: string) =>
+    JSON.parse(await succeeds("invite", "bru", flag, "-o", "json", ...address, ...flags)).token;
   const restart = async (launcher) => {
     await receiver.stop();
     receiver.running.launcher = launcher;
@@ -40,10 +38,6 @@ export async function upgradeAndGoBack(
 
   await sites.join("bru");
   const first = await sites.start("bru", services);
-  await receiver.expect("the old receiver is found", async () => {
-    await fails(/too old to keep the key of a second machine/, ...inviteCommand("--second"));
-    return true;
-  });
 
   await restart(quickLaunch());
   const token = await receiver.expect("the site's report is known", () => invite("--second"));
@@ -61,9 +55,9 @@ export async function upgradeAndGoBack(
   await second.stop();
 
   await restart(releaseLaunch(LAST_RELEASE));
-  for (const folder of ["bru", "bru2"]) assertMatch(await bench.check(folder), /is revoked/);
+  assertMatch(await bench.check("bru"), /is revoked/);
+  assertEquals(await bench.check("bru2"), "accepted");
 
-  // The manual's steps before going back, for a site that runs only on its second machine.
   await restart(quickLaunch());
   await succeeds(...bench.joinArguments(await invite("--first"), "bru3"));
   await succeeds("revoke", "bru", "--second", "--wait", ...flags);

@@ -40,9 +40,13 @@ export const RECORDED: Readonly<Record<string, Resource>> = {
 
 /**
  * The fixture with the suffix `-sites` has the objects of {@link startEnrollingReplica}. In that with
- * `-copy`, two edges have the same service, and the second one's Lease offers its copy.
+ * `-copy`, two edges have the same service, and the second one's Lease offers its copy. That with
+ * `-machines` has the sites of `../fixtures/machines.ts`.
  */
-export function clusterFixtureUrl(release: Release, suffix: "" | "-sites" | "-copy" = ""): URL {
+export function clusterFixtureUrl(
+  release: Release,
+  suffix: "" | "-sites" | "-copy" | "-machines" = "",
+): URL {
   const commit = RELEASES[release].slice(0, 8);
   return new URL(`../../testdata/clusters/${commit}${suffix}.json`, import.meta.url);
 }

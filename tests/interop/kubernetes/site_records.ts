@@ -170,7 +170,7 @@ async function secondMachine(s: Scenario): Promise<void> {
 }
 
 export const SITE_RECORDS: Scenarios = {
-  "site records: a second machine needs new replicas, and an old one admits no revoked key":
+  "site records: a second machine outlasts a restore, and the last release admits no revoked key":
     secondMachine,
   "site records: the documented restore revives no token and no removed site": restored,
   "site records: beside the last release they are copied, and revoke waits for a cut-off replica":

@@ -21,6 +21,7 @@ export const RELEASES = {
   "0.6.0": "8de32fbf9a96354c929183a3adc7247172c74e02",
   "0.7.0": "f9a5c59d68a57f10b634a405ceb91e40091c0582",
   "0.8.0": "e671ab39a2bad2916298fdb5ce30d1f3cf5bdeb4",
+  "0.9.0": "19c838dc0c664b28357cb2dcdd8f9024d3205c06",
 } as const;
 
 export type Release = keyof typeof RELEASES;
@@ -51,6 +52,14 @@ export const FILE_ENDING_RELEASES = ALL_RELEASES.filter((release) => isAtLeast(r
 
 /** The releases that store which endpoint is a primary, and which failing ones stay served. */
 export const PRIMARY_RELEASES = ALL_RELEASES.filter((release) => isAtLeast(release, "0.8.0"));
+
+/** The releases that store a site's second machine, the hold of its takeover, and `toCluster`. */
+export const STANDBY_RELEASES = ALL_RELEASES.filter((release) => isAtLeast(release, "0.9.0"));
+
+/** Returns the keys of a service that keep the defaults of a release, which its recordings have. */
+export function defaultsOf(release: Release): { exportTo?: string[] } {
+  return isAtLeast(release, "0.9.0") ? {} : { exportTo: ["*"] };
+}
 
 export interface ReleasePeer extends Peer {
   readonly commit: string;

@@ -25,7 +25,6 @@ import { grantWarnings } from "./grant_warnings.ts";
 import { checkGrantable, describeGrants, type GrantFlags, grantsOf } from "./grants.ts";
 import { inheritedTunnel, invitedMachine, type MachineFlags } from "./invited_machine.ts";
 import { adviseOnMeshes, describeAdvice } from "./mesh_advice.ts";
-import { refuseOldReceivers } from "./old_receivers.ts";
 import { type Receiver, receiverArguments, type ReceiverFlags, withReceiver } from "./receiver.ts";
 import { readDialledPort } from "./service_port.ts";
 import { recordWithdrawals } from "./withdrawal.ts";
@@ -55,7 +54,6 @@ export function invite(name: string, flags: InviteFlags): Promise<number> {
     await checkGrantable(flags, receiver);
     const profile = await receiver.profile();
     refuseOwnName(name, source, profile, receiver);
-    if (machine === "second") await refuseOldReceivers(receiver);
     const isAsked = flags.tunnel === true;
     const hasTunnel = machine
       ? await inheritedTunnel(name, known, isAsked, profile, receiver)

@@ -32,9 +32,6 @@ export interface AdmissionReport {
   readonly usedBy?: string | undefined;
   /** Set if the site's other machine is served, so that this one would stand by. */
   readonly isStandby?: boolean | undefined;
-  /** Whether the receiver serves {@link DRY_RUN_PATH}. */
-  /** `check` of 0.8.0 asks for a dry run only if this is set. */
-  readonly hasDryRun?: boolean | undefined;
   /** Absent if the source is not connected to this process, and nothing is known against it. */
   readonly serving?: ServingReport | undefined;
 }

@@ -23,7 +23,7 @@ const podSchema = z.object({
 
 const receiptSchema = z.object({
   instance: z.string(),
-  /** Absent if the replica is too old to keep a site's second machine. */
+  /** `invite --second` of 0.9.0 refuses a replica that states none. Earlier releases stored none. */
   version: z.string().optional(),
   hasTunnels: z.boolean(),
   /** Absent outside a pod of this cluster. */

@@ -60,17 +60,14 @@ export class CheckCalls implements Disposable {
     const refusal = await backend?.().refusal?.({ name, namedBy, label: undefined }, stream.signal);
     if (refusal !== undefined) return stream.end(refusal);
     const report: AdmissionReport = {
-      ...{
-        receiver,
-        source: name,
-        namedBy,
-        namespaces,
-        maxMessage,
-        collections,
-        usedBy,
-        isStandby,
-      },
-      hasDryRun: this.#dryRuns !== undefined,
+      receiver,
+      source: name,
+      namedBy,
+      namespaces,
+      maxMessage,
+      collections,
+      usedBy,
+      isStandby,
       serving: serving?.(name),
     };
     if (caller.mayTunnel) stream.sendHeaders?.(FEATURES_WITH_TUNNEL);
