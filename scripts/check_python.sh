@@ -9,8 +9,7 @@ trap 'rm -rf "$tools"' EXIT
 python3 -m venv "$tools"
 "$tools/bin/pip" install --quiet --disable-pip-version-check ruff==0.17.8 mypy==2.5.0
 
-# The manual promises that the scripts run on Python 3.9.
-options=(--isolated --no-cache --line-length 100 --target-version py39)
+options=(--isolated --no-cache --line-length 100 --target-version py315)
 "$tools/bin/ruff" format --check "${options[@]}" .
 "$tools/bin/ruff" check "${options[@]}" .
 "$tools/bin/mypy" --strict --cache-dir "$tools/cache" inventory git

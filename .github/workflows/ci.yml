@@ -27,7 +27,13 @@ jobs:
         # The tests build earlier releases from the history.
         with: { persist-credentials: false, fetch-depth: 0 }
       - uses: actions/setup-go@v6
-        with: { go-version: stable, cache: false }
+        with: { go-version: "1.27", cache: false }
+      - uses: actions/setup-node@v6
+        with: { node-version: "26" }
+      - uses: actions/setup-python@v6
+        with: { python-version-file: .python-version }
+      - uses: actions/setup-java@v5
+        with: { distribution: temurin, java-version: "25" }
       - uses: mamba-org/setup-micromamba@v3
       # Each peer records what it was made from, so one from an older cache is rebuilt if need be.
       - uses: actions/cache@v5

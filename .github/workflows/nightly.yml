@@ -29,7 +29,13 @@ jobs:
       - uses: denoland/setup-deno@v2
         with: { deno-version-file: .deno-version }
       - uses: actions/setup-go@v6
-        with: { go-version: stable, cache: false }
+        with: { go-version: "1.27", cache: false }
+      - uses: actions/setup-node@v6
+        with: { node-version: "26" }
+      - uses: actions/setup-python@v6
+        with: { python-version-file: .python-version }
+      - uses: actions/setup-java@v5
+        with: { distribution: temurin, java-version: "25" }
       - uses: mamba-org/setup-micromamba@v3
       # The peers are not cached, so this also shows that they can still be built.
       - name: Run every test at full size, as root for the network namespaces

@@ -31,7 +31,13 @@ jobs:
       - run: deno task audit --strict
       - run: deno task test:published
       - uses: actions/setup-go@v6
-        with: { go-version: stable, cache: false }
+        with: { go-version: "1.27", cache: false }
+      - uses: actions/setup-node@v6
+        with: { node-version: "26" }
+      - uses: actions/setup-python@v6
+        with: { python-version-file: .python-version }
+      - uses: actions/setup-java@v5
+        with: { distribution: temurin, java-version: "25" }
       - uses: mamba-org/setup-micromamba@v3
       - name: Run every test at full size, as root for the network namespaces
         run: sudo env "PATH=$PATH" deno task test:all
@@ -57,7 +63,7 @@ jobs:
       - run: deno task smoke dist/pinnace${{ matrix.extension }}
       - if: runner.os == 'Linux'
         uses: actions/setup-go@v6
-        with: { go-version: stable, cache: false }
+        with: { go-version: "1.27", cache: false }
       - if: runner.os == 'Linux'
         name: Run the binary against Istio's MCP sinks and an ADS client
         env: { TEST_EXECUTABLE: dist/pinnace }

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 /**
  * The `pinnace` command of an npm install. Runs the program on the Deno that npm installed with it:
- * the bundle if it came from the tarball, or the source if it came from git. Needs Node.js 18.
+ * the bundle if it came from the tarball, or the source if it came from git. Needs Node.js 26.
  */
 import { spawn } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";

@@ -94,8 +94,8 @@ async function exampleToIstiod(pinnace: NpmInstall): Promise<void> {
 }
 
 /** Kills the launcher. The server must shut down cleanly, so that the next start has no warning. */
-async function killLauncher(pinnace: NpmInstall, before: string[] = []): Promise<void> {
-  await using server = await serve(pinnace, "receiver", { before });
+async function killLauncher(pinnace: NpmInstall): Promise<void> {
+  await using server = await serve(pinnace, "receiver");
   const [child] = Deno.readTextFileSync(`/proc/${server.pid}/task/${server.pid}/children`).split(
     " ",
   );
@@ -185,14 +185,6 @@ interopTest("install: from the tarball", ["istiod", ...CORE_JOB_PEERS], async (t
   });
 
   await t.step("the server stops when its launcher is killed", () => killLauncher(pinnace));
-
-  await t.step("Node.js 18 is enough", async () => {
-    await step(dir.path, "micromamba", [
-      ...["create", "--yes", "--quiet", "--prefix", `${dir.path}/node`],
-      ...["--override-channels", "--channel", "conda-forge", "nodejs=18.20.5"],
-    ]);
-    await killLauncher(pinnace, [`${dir.path}/node/bin/node`]);
-  });
 
   await t.step("a missing runtime package is a clear error", async () => {
     await Deno.remove(`${pinnace.root}/node_modules`, { recursive: true });

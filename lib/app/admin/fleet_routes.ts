@@ -39,7 +39,9 @@ export function addFleetRoutes(app: Hono, sources: Pick<AdminSources, "fleet">):
 }
 
 /** Returns an error message if the query is invalid. */
-function parseFilter(query: Readonly<Record<string, readonly string[]>>): FleetFilter | string {
+function parseFilter(
+  query: Readonly<Record<string, readonly string[] | undefined>>,
+): FleetFilter | string {
   const { state = [], version, search, problems = [], ...others } = query;
   const [unknown] = Object.keys(others);
   if (unknown !== undefined) {

@@ -193,9 +193,11 @@ async function listResources(
 }
 
 /** Parses the query of `/api/v1/events`. Returns an error message if it is invalid. */
-function parseEventQuery(params: Readonly<Record<string, string>>): EventQuery | string {
+function parseEventQuery(
+  params: Readonly<Record<string, string | undefined>>,
+): EventQuery | string {
   const query: { after?: number; limit?: number } = {};
-  for (const [key, text] of Object.entries(params)) {
+  for (const [key, text = ""] of Object.entries(params)) {
     if (key !== "after" && key !== "limit") {
       return `unknown parameter ${key}; expected after or limit`;
     }

@@ -26,7 +26,7 @@ export interface PageInput {
     AdminSources,
     "blocked" | "events" | "snapshots" | "rollout" | "checks" | "ailing" | "tunnelRoute"
   >;
-  readonly query: Readonly<Record<string, string>>;
+  readonly query: Readonly<Record<string, string | undefined>>;
   /** Milliseconds since the epoch. */
   readonly now: number;
   /** Runs a long computation in time slices, so that pushes continue. */

@@ -38,7 +38,7 @@ export function respondWithOutcome(context: Context, outcome: ActionOutcome): Re
 
 /** Parses the query of a promote request. Returns an error message if it is invalid. */
 function parsePromotion(
-  { wave, id, force = "false", ...others }: Readonly<Record<string, string>>,
+  { wave, id, force = "false", ...others }: Readonly<Record<string, string | undefined>>,
 ): Promotion | string {
   const [other] = Object.keys(others);
   if (other !== undefined) return `unknown parameter ${other}; expected wave, id or force`;

@@ -16,7 +16,7 @@ const USER_PROJECT = {
 };
 
 export interface RunOptions {
-  /** Words before the command, such as another Node.js. */
+  /** Words before the command, such as a shell. */
   readonly before?: readonly string[];
   readonly online?: boolean;
   readonly stdin?: string;

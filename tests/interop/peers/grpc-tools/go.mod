@@ -1,6 +1,6 @@
 module pinnace.example/interop/grpc-tools
 
-go 1.26.0
+go 1.27.0
 
 tool (
 	github.com/fullstorydev/grpcurl/cmd/grpcurl

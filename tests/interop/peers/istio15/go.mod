@@ -1,6 +1,6 @@
 module pinnace.example/interop/istio15
 
-go 1.26.0
+go 1.27.0
 
 replace (
 	github.com/Azure/go-autorest => github.com/Azure/go-autorest v13.2.0+incompatible

@@ -1,6 +1,6 @@
 module pinnace/protos/legacy
 
-go 1.26
+go 1.27.0
 
 require (
 	github.com/gogo/protobuf v1.3.0
