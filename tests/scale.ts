@@ -4,7 +4,7 @@
  * @module
  */
 import { printLeftOut } from "./runner/report.ts";
-import { chooseVariant, variantKey } from "./variant.ts";
+import { chooseVariant, spreadOverRoutes, variantKey } from "./variant.ts";
 
 /** Whether this is a full run. */
 export const FULL = Deno.env.get("TEST_FULL") === "1";
@@ -39,6 +39,20 @@ export function variantsOf<T>(name: string, all: readonly T[]): readonly T[] {
   const others = all.filter((one) => one !== chosen).map(label);
   printLeftOut(`${others.join(", ")} for "${name}", which has ${label(chosen)}`);
   return [chosen];
+}
+
+/** Returns the scenarios to run on each route. A quick run takes each on one, and says so. */
+export function scenariosByRoute<Route extends string>(
+  name: string,
+  all: ReadonlyMap<Route, readonly string[]>,
+): ReadonlyMap<Route, readonly string[]> {
+  if (FULL) return all;
+  const chosen = spreadOverRoutes(name, all, variantKey());
+  for (const [route, { length }] of all) {
+    const others = length - (chosen.get(route)?.length ?? 0);
+    if (others > 0) printLeftOut(`${others} scenarios of "${route}", which other routes have`);
+  }
+  return chosen;
 }
 
 /** Whether a part of an interop test runs. A quick run leaves it out, and names it. */

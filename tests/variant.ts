@@ -32,6 +32,25 @@ export function chooseVariant<T>(name: string, all: readonly T[], key: string): 
   return all[(crc32(name) + parseInt(key, 16)) % all.length]!;
 }
 
+/**
+ * Gives each scenario to one of the routes that list it. The chosen route keeps all of its own, and
+ * the routes after it get what is left. A route without any is not returned.
+ */
+export function spreadOverRoutes<Route extends string>(
+  name: string,
+  scenarios: ReadonlyMap<Route, readonly string[]>,
+  key: string,
+): Map<Route, string[]> {
+  const routes = [...scenarios.keys()];
+  const first = routes.indexOf(chooseVariant(name, routes, key));
+  const ordered = [...routes.slice(first), ...routes.slice(0, first)];
+  const titles = new Set([...scenarios.values()].flat());
+  return Map.groupBy(
+    titles,
+    (title) => ordered.find((one) => scenarios.get(one)!.includes(title))!,
+  );
+}
+
 function commitOf(root: string): string | undefined {
   if (!existsSync(join(root, ".git"))) return undefined;
   // A container often runs the tests as another user than the checkout's owner.

@@ -6,10 +6,10 @@ import { A, B, runScenarios } from "./kubernetes/scenario.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { KUBE_PEERS } from "./lib/kube.ts";
 import { SEED } from "../seed.ts";
-import { scaled } from "../scale.ts";
+import { scaled, variantsOf } from "../scale.ts";
 import { Relay } from "../core/net/dial/relay.ts";
 
-async function runRoute(s, name, index) {
+async function runRoute(s, name) {
   const route = await Route.start(s, name);
   for (const [title, run] of Object.entries(FAULTS)) {
     try {
@@ -20,7 +20,7 @@ async function runRoute(s, name, index) {
       throw new Error(`${title}: ${cause.message}`, { cause });
     }
   }
-  await runModel(route, SEED + index, scaled(80, 10));
+  await runModel(route, SEED + ROUTE_NAMES.indexOf(name), scaled(80, 10));
 }
 
 /** The puller restarts while the receiver's own port is out of its reach. */
@@ -73,7 +73,9 @@ async function editWithoutCanary(s) {
 interopTest("isolation", [...KUBE_PEERS, "istiod"], (t) =>
   runScenarios(t, {
     ...Object.fromEntries(
-      ROUTE_NAMES.map((name, index) => [`through ${name}`, (s) => runRoute(s, name, index)]),
+      variantsOf("isolation", ROUTE_NAMES).map((name) => [`through ${name}`, (s) =>
+        runRoute(s, name)]
+      ),
     ),
     "nothing is pushed back to where it was pulled from": pushAndPull,
     "a failover to a member with a refused rename keeps the service": failoverToTypo,

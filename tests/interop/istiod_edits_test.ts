@@ -5,7 +5,7 @@
  */
 import { assertEquals } from "@std/assert";
 import { print } from "../../scripts/script.ts";
-import { scaled } from "../scale.ts";
+import { scaled, variantsOf } from "../scale.ts";
 import {
   activeIn,
   addressOf,
@@ -36,15 +36,21 @@ const AFTERMATH = 1500;
 
 const MESH = { ...PLAIN_ENVOY.mesh, defaultHttpRetryPolicy: { attempts: 0 } };
 
-interopTest("edits over xds:// fail no request", ["istiod", ENVOY], async () => {
-  await editUnderLoad({}, ({ address }) => Istiod.start(address, {}, PLAIN_ENVOY.env, MESH));
-});
+const ROUTES = variantsOf("istiod_edits", ["xds://", "Kubernetes"]);
 
-interopTest("edits in Kubernetes fail no request", ["istiod", ENVOY, ...KUBE_PEERS], async () => {
-  await using kube = await Kube.start({ namespaces: ["shop", "istio-system"] });
-  const sinks = [{ name: "cluster", kubernetes: { kubeconfig: kube.kubeconfig } }];
-  await editUnderLoad({ sinks }, () => Istiod.inCluster(kube.kubeconfig, MESH, PLAIN_ENVOY.env));
-});
+if (ROUTES.includes("xds://")) {
+  interopTest("edits over xds:// fail no request", ["istiod", ENVOY], async () => {
+    await editUnderLoad({}, ({ address }) => Istiod.start(address, {}, PLAIN_ENVOY.env, MESH));
+  });
+}
+
+if (ROUTES.includes("Kubernetes")) {
+  interopTest("edits in Kubernetes fail no request", ["istiod", ENVOY, ...KUBE_PEERS], async () => {
+    await using kube = await Kube.start({ namespaces: ["shop", "istio-system"] });
+    const sinks = [{ name: "cluster", kubernetes: { kubeconfig: kube.kubeconfig } }];
+    await editUnderLoad({ sinks }, () => Istiod.inCluster(kube.kubeconfig, MESH, PLAIN_ENVOY.env));
+  });
+}
 
 function stepOf(service: number, round: number): Step {
   return STEPS[(service + round) % STEPS.length]!;

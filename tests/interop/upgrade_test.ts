@@ -1,5 +1,5 @@
 /** Upgrades the last release to this checkout under traffic, with the files of that release's guide. */
-import { runsInFull } from "../scale.ts";
+import { variantsOf } from "../scale.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { ENVOY } from "./lib/envoy.ts";
 import { KUBE_PEERS } from "./lib/kube.ts";
@@ -10,16 +10,17 @@ import type { SetUpName } from "./upgrade/set_ups.ts";
 
 const MAIN = new URL("upgrade/main.ts", import.meta.url);
 
-function testUpgrade(setUp: SetUpName, peers: readonly string[] = []): void {
+const FURTHER_PEERS: Readonly<Record<SetUpName, readonly string[]>> = {
+  "two replicas": KUBE_PEERS,
+  "a single receiver over xds://": [],
+  "an edge with a Kubernetes sink": KUBE_PEERS,
+  "an edge over xds://": [],
+};
+
+for (const setUp of variantsOf("upgrade", Object.keys(FURTHER_PEERS))) {
   interopTest(
     `upgrade: no direct request fails and no connection is cut, with ${setUp}`,
-    [ENVOY, "istiod", releasePeer(LAST_RELEASE), ...peers],
+    [ENVOY, "istiod", releasePeer(LAST_RELEASE), ...FURTHER_PEERS[setUp]],
     () => runInOwnNetwork(MAIN, { ...HOSTS, ...VENDOR_HOSTS }, [setUp]),
   );
 }
-
-testUpgrade("two replicas", KUBE_PEERS);
-testUpgrade("a single receiver over xds://");
-testUpgrade("a file without defaults and a Kubernetes sink", KUBE_PEERS);
-
-if (runsInFull("the upgrade of an edge that istiod reads")) testUpgrade("an edge over xds://");

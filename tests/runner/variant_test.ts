@@ -2,11 +2,22 @@ import { assertEquals, assertThrows } from "@std/assert";
 import { execFileSync } from "node:child_process";
 import { folder } from "../app/cli/command.ts";
 import { fullTest } from "../scale.ts";
-import { chooseVariant, variantKey } from "../variant.ts";
+import { chooseVariant, spreadOverRoutes, variantKey } from "../variant.ts";
 
 Deno.test("variants: successive keys take each variant in turn", () => {
   const chosen = ["0", "1", "2", "3"].map((key) => chooseVariant("a test", [..."abcd"], key));
   assertEquals(chosen.sort(), [..."abcd"]);
+});
+
+Deno.test("variants: each scenario runs on one of its routes, and successive keys cover all", () => {
+  const all = new Map([["x", ["a", "b"]], ["y", ["a", "c"]], ["z", ["a", "b"]]]);
+  const covered = new Set();
+  for (const key of ["0", "1", "2"]) {
+    const spread = spreadOverRoutes("a test", all, key);
+    assertEquals([...spread.values()].flat().sort(), ["a", "b", "c"]);
+    for (const [route, titles] of spread) for (const title of titles) covered.add(route + title);
+  }
+  assertEquals([...covered].sort(), ["xa", "xb", "ya", "yc", "za", "zb"]);
 });
 
 Deno.test("variants: a given hash may be abbreviated, and other text is an error", () => {

@@ -92,7 +92,6 @@ export class Caller implements AsyncDisposable {
   static async withSidecar(istiod: Istiod, flags: readonly string[] = []): Promise<Caller> {
     const bootstrap = sidecarBootstrap(bootstrapFor({ ads: istiod.xds, delta: true, ...POD }));
     const envoy = await Envoy.run(bootstrap, undefined, flags);
-    await favourMainThread(envoy);
     return new Caller(envoy, MeshProxy.sidecar(istiod.xds, "shop"));
   }
 
@@ -220,15 +219,6 @@ export class Caller implements AsyncDisposable {
     const own = [...stats].filter(([name]) => name.includes(`|${host}`));
     return own.reduce((total, [_name, count]) => total + count, 0);
   }
-}
-
-/**
- * Envoy's main thread applies its configuration. If other tests starve it, DNS gives out a new address
- * long before that has a listener. Without the right to do so, `renice` says that, and the test goes on.
- */
-async function favourMainThread({ process: { pid } }: Envoy): Promise<void> {
-  const args = ["--priority", "-15", "--pid", String(pid)];
-  await new Deno.Command("renice", { args, stdout: "null" }).spawn().status;
 }
 
 /** Returns the seconds until each keepalive probe of the open connections to `address:port`. */

@@ -1,6 +1,7 @@
 /**
- * Runs every scenario on the route that the argument names. `providers_test.ts` starts this script
- * in a network namespace of its own.
+ * Runs scenarios on a route. `route_tests.ts` starts this script in a network namespace of its own.
+ *
+ * Usage: main.ts providers|moves ROUTE TITLE…
  *
  * @module
  */
@@ -14,7 +15,7 @@ import { SECOND_PORT } from "./new_entries.ts";
 import { HARMLESS_RULES } from "./other_rules.ts";
 import { KEEPALIVE_PORT } from "./policies.ts";
 import { LEDGER_PORT } from "./recipes.ts";
-import { type Route, type RouteName, ROUTES } from "./routes.ts";
+import { MOVE_ROUTES, PROVIDER_ROUTES, type Route } from "./routes.ts";
 import { type Authorities, Fixtures, type Scenarios } from "./scenario.ts";
 
 /** Runs scenarios at the same time. Returns a message for each that fails. */
@@ -36,8 +37,10 @@ async function runTogether(
   return (await Promise.all(results)).flat();
 }
 
-async function runRoute(route: Route): Promise<string[]> {
-  const { phases, start } = route;
+async function runRoute(route: Route, titles: readonly string[]): Promise<string[]> {
+  const phases = route.phases.map((all) =>
+    Object.fromEntries(Object.entries(all).filter(([title]) => titles.includes(title)))
+  );
   await using machine = await Machine.create();
   await using stack = new AsyncDisposableStack();
   const ports = [...PORTS, KEEPALIVE_PORT, LEDGER_PORT, SECOND_PORT];
@@ -45,7 +48,7 @@ async function runRoute(route: Route): Promise<string[]> {
   const untrusted = await Authority.create("private");
   const scenarios = phases.flatMap((phase) => Object.values(phase));
   const existing = [...HARMLESS_RULES, ...scenarios.flatMap((one) => one.existing ?? [])];
-  const mesh = await start({ machine, stack, existing });
+  const mesh = await route.start({ machine, stack, existing });
   const failures: string[] = [];
   for (const phase of phases) {
     failures.push(...await runTogether(phase, mesh, { trusted, untrusted }));
@@ -53,6 +56,8 @@ async function runRoute(route: Route): Promise<string[]> {
   return failures;
 }
 
-const failures = await runRoute(ROUTES[Deno.args[0] as RouteName]);
+const [suite, route, ...titles] = Deno.args;
+const routes = suite === "moves" ? MOVE_ROUTES : PROVIDER_ROUTES;
+const failures = await runRoute(routes[route!]!, titles);
 assert(failures.length === 0, failures.join("\n\n"));
 Deno.exit();

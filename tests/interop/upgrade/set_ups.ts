@@ -65,21 +65,14 @@ export const SET_UPS = {
     return { istiod: stack.use(await machine.startIstiod()), upgrades };
   },
 
-  // Its TCP services have addresses from istiod, and those with `hosts` need a choice.
-  async "a file without defaults and a Kubernetes sink"(machine, stack) {
+  async "an edge with a Kubernetes sink"(machine, stack) {
     const { kubeconfig, istiod } = await startCluster(stack);
-    const settings = { sinks: [{ name: "cluster", kubernetes: { kubeconfig } }] };
-    await writeEdge(machine, settings);
-    const restart = await serve(machine, `--config ${EDGE_FILE}`);
-    const choose = async (): Promise<void> => {
-      await writeEdge(machine, settings, { addresses: "auto" });
-      await machine.run(`pinnace validate ${EDGE_FILE}`);
-    };
-    return { istiod, upgrades: [restart, choose] };
+    await writeEdge(machine, { sinks: [{ name: "cluster", kubernetes: { kubeconfig } }] });
+    return { istiod, upgrades: [await serve(machine, `--config ${EDGE_FILE}`)] };
   },
 
   async "an edge over xds://"(machine, stack) {
-    await writeEdge(machine, { listen: [XDS] }, { addresses: "auto" });
+    await writeEdge(machine, { listen: [XDS] });
     const upgrades = [await serve(machine, `--config ${EDGE_FILE}`)];
     const istiod = stack.use(await Istiod.start(XDS, {}, PLAIN_ENVOY.env, PLAIN_ENVOY.mesh));
     return { istiod, upgrades };
@@ -110,10 +103,10 @@ async function joinSite(machine: Machine, flags: string): Promise<Upgrade> {
   return await serve(machine, `--config ${EDGE_FILE}`);
 }
 
-async function writeEdge(machine: Machine, settings: object, defaults: object = {}): Promise<void> {
-  await machine.run("test -d fra || { mkdir fra; mv services fra/; }");
+async function writeEdge(machine: Machine, settings: object): Promise<void> {
+  await machine.run("mkdir fra; mv services fra/");
   const common = { instance: "fra", include: ["services/"] };
-  const config = { ...common, defaults: { namespace: "shop", ...defaults }, ...settings };
+  const config = { ...common, defaults: { namespace: "shop", addresses: "auto" }, ...settings };
   await machine.folder.write(EDGE_FILE, dump(config));
 }
 
