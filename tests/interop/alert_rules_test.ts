@@ -1,3 +1,4 @@
+// timing: none
 /** Unit tests of packaging/monitoring/alerts.yaml, run by promtool. */
 import { assertEquals } from "@std/assert";
 import { dump, load } from "js-yaml";

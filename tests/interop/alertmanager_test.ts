@@ -1,3 +1,4 @@
+// timing: none
 /** Sends alerts to Debian's Alertmanager, and checks its API and what its receiver gets. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { Alertmanager, REPEAT } from "../../lib/app/daemon/alertmanager.ts";

@@ -1,3 +1,4 @@
+// timing: none
 /**
  * Turns `tunnel.mesh` on for a running fleet, and checks what istiod sends to ztunnel and to a
  * sidecar. With a ztunnel binary in ZTUNNEL, it also sends requests.

@@ -1,3 +1,4 @@
+// timing: none
 /** Istio's analyzers, which `istioctl analyze` runs too, find no fault in the generated routes. */
 import { assert, assertEquals } from "@std/assert";
 import { loadAll } from "js-yaml";

@@ -1,3 +1,4 @@
+// timing: none
 /** Checks that requests reach the intended backends, with a real API server, istiod and Consul. */
 import { INHERITED_HOSTS } from "./backends/inherited_hosts.ts";
 import { MESHES } from "./backends/meshes.ts";

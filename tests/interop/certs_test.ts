@@ -1,3 +1,4 @@
+// timing: none
 /** Checks `pinnace certs` against OpenSSL and Go, and with CAs that OpenSSL has made. */
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { fails, succeeds } from "../app/cli/certs/support.ts";

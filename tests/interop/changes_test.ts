@@ -1,3 +1,4 @@
+// timing: none
 /**
  * Follows docs/changes.md with its own names, addresses and ports. `recipes_test.ts` runs the
  * release and the providers.

@@ -1,3 +1,4 @@
+// timing: none
 /** Tests `pinnace check` against real proxies and sinks, and beside a running edge. */
 import { assert, assertEquals } from "@std/assert";
 import { assertCases, type Case, service } from "../app/cli/check/checking.ts";

@@ -1,3 +1,4 @@
+// timing: none
 /** Runs the Envoy and proxyless gRPC configurations in docs/reference/clients.md. */
 import { assertEquals } from "@std/assert";
 import { load } from "js-yaml";

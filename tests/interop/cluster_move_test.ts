@@ -1,3 +1,4 @@
+// timing: heavy
 /** Moves services into a cluster and out again, under requests by HTTP, gRPC and TCP. */
 import { runsInFull } from "../scale.ts";
 import { AMBIENT_PEERS } from "./lib/ambient/mesh.ts";

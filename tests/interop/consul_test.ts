@@ -1,3 +1,4 @@
+// timing: light
 /** Tests the Consul source against a real Consul. */
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { getJson } from "../../lib/core/net/http/json_call.ts";

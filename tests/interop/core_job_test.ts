@@ -1,3 +1,4 @@
+// timing: none
 /** One file reaches all three kinds of peer, after an edit and after a restart from the store. */
 import { assertEquals } from "@std/assert";
 import { interopTest } from "./lib/binaries.ts";

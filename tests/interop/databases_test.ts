@@ -1,3 +1,4 @@
+// timing: light
 /** Follows docs/databases.md with real servers, and real clients behind a sidecar of istiod. */
 import { runsInFull } from "../scale.ts";
 import { runIsolated } from "./databases/isolated.ts";

@@ -1,3 +1,4 @@
+// timing: none
 /**
  * Tests Dubbo behind Envoy: `tri://` calls to the sidecar's mesh port are split between
  * versions.

@@ -1,3 +1,4 @@
+// timing: heavy
 /** Tests proxyless Dubbo with Pinnace as its `xds://` registry. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { Authority, TempFolder } from "../core/net/tls/certificates.ts";

@@ -1,3 +1,4 @@
+// timing: none
 /**
  * Whatever a receiver admits from an invited site, Envoy accepts istiod's whole configuration as a
  * sidecar and as a gateway of another namespace. The full form tries every value of every field.

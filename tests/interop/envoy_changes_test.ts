@@ -1,3 +1,4 @@
+// timing: none
 /** Tests that requests through Envoy succeed while endpoints and clusters change. */
 import { assertEquals } from "@std/assert";
 import { TempFolder } from "../core/config/testdata/temp_folder.ts";

@@ -1,3 +1,4 @@
+// timing: none
 /** Tests Envoy listeners whose port is shared by several services. */
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { Authority } from "../core/net/tls/certificates.ts";

@@ -1,3 +1,4 @@
+// timing: none
 /**
  * Tests that a request has the same outcome through an Envoy that Pinnace configures and through a
  * sidecar whose istiod reads the same manifests. README.md says how to run one case.

@@ -1,3 +1,4 @@
+// timing: light
 /** Tests Envoy with draining, failover, Pinnace restarts and NACKs. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { interopTest } from "./lib/binaries.ts";

@@ -1,3 +1,4 @@
+// timing: none
 /**
  * Tests config that depends on an Envoy's namespace and labels, and routes for hosts without a
  * service.

@@ -1,3 +1,4 @@
+// timing: none
 /**
  * Tests that Envoy applies VirtualService routes and DestinationRule policies as Pinnace serves
  * them.

@@ -1,3 +1,4 @@
+// timing: none
 /** Tests that Envoy stays in the preferred locality until all its endpoints drain. */
 import { assertEquals } from "@std/assert";
 import { interopTest } from "./lib/binaries.ts";

@@ -1,3 +1,4 @@
+// timing: none
 /** Changes services at random and checks that Envoy accepts each change and matches the view. */
 import { assertEquals } from "@std/assert";
 import { dump } from "js-yaml";

@@ -1,3 +1,4 @@
+// timing: none
 /**
  * Tests that connections redirected to Envoy reach their original destination, or the service that
  * owns that address, and that Envoy dials neither itself nor, in plaintext, a port with ISTIO_MUTUAL.

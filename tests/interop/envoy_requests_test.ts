@@ -1,3 +1,4 @@
+// timing: none
 /** Sends a real Envoy the kinds of request and connection that manifests must route as in Istio. */
 import { assertEquals } from "@std/assert";
 import { dump } from "js-yaml";

@@ -1,3 +1,4 @@
+// timing: none
 /** Tests that an Envoy configured with only Pinnace's address reaches the configured services. */
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { Authority, TempFolder } from "../core/net/tls/certificates.ts";

@@ -1,3 +1,4 @@
+// timing: none
 /**
  * Runs `envoy --mode validate` on the golden cases, random services and deliberately invalid
  * config.

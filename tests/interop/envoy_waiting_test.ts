@@ -1,3 +1,4 @@
+// timing: none
 /** Tests that Envoy is never left waiting for endpoints or routes that do not exist. */
 import { assertEquals } from "@std/assert";
 import { interopTest } from "./lib/binaries.ts";

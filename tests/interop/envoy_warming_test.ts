@@ -1,3 +1,4 @@
+// timing: light
 /** Tests that a cluster that Envoy keeps warming does not harm an edit of another service. */
 import { assertEquals } from "@std/assert";
 import { createSocket } from "node:dgram";

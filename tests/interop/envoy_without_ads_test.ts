@@ -1,3 +1,4 @@
+// timing: none
 /** Tests Envoy on the single-type xDS services, with state of the world and delta. */
 import { assertEquals } from "@std/assert";
 import { interopTest } from "./lib/binaries.ts";

@@ -1,3 +1,4 @@
+// timing: none
 /**
  * Checks docs/examples with Istio's validation and, where possible, with Envoy. The files are
  * served unchanged except that 192.0.2.N becomes 127.0.0.N and the ports are free ones.

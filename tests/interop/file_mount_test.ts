@@ -1,3 +1,4 @@
+// timing: none
 /** Runs Pinnace on real bind mounts, as Docker and the kubelet make them. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { folder } from "../app/cli/command.ts";

@@ -1,3 +1,4 @@
+// timing: light
 /** Follows docs/git.md on three machines with a real systemd. See `git/main.ts`. */
 import { interopTest } from "./lib/binaries.ts";
 import { runIsolated } from "./requests/isolated.ts";

@@ -1,3 +1,4 @@
+// timing: light
 /**
  * Runs the gRPC conformance suite, with both of its clients, against the listener, HTTP/2 filter
  * and server. It covers grpc-js handlers and the push streams that every service is built on.

@@ -1,3 +1,4 @@
+// timing: heavy
 /**
  * Tests proxyless gRPC clients with Pinnace crashes, NACKs, deleted services and TLS to Pinnace.
  */

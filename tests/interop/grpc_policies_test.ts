@@ -1,3 +1,4 @@
+// timing: none
 /** Tests proxyless gRPC clients with VirtualService and DestinationRule manifests. */
 import { assertEquals } from "@std/assert";
 import { interopTest } from "./lib/binaries.ts";

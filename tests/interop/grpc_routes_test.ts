@@ -1,3 +1,4 @@
+// timing: light
 /** Tests that every proxyless gRPC client accepts and follows VirtualService routes. */
 import { assert, assertEquals } from "@std/assert";
 import { MCP_RESOURCE_TYPE_URL } from "../../lib/base/model/kind.ts";

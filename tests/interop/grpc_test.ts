@@ -1,3 +1,4 @@
+// timing: heavy
 /** Tests proxyless gRPC clients in four languages, configured with only Pinnace's address. */
 import { assertEquals } from "@std/assert";
 import { eachClient, HOST, orders, share, TARGET } from "./lib/grpc_world.ts";

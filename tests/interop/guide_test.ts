@@ -1,3 +1,4 @@
+// timing: none
 /** Follows the pages on receivers, sites and security, with their own host names and ports. */
 import { interopTest } from "./lib/binaries.ts";
 import { ENVOY } from "./lib/envoy.ts";

@@ -1,3 +1,4 @@
+// timing: light
 /** Runs h2spec against a Pinnace process. */
 import { assert, assertEquals } from "@std/assert";
 import { load } from "js-yaml";

@@ -1,3 +1,4 @@
+// timing: light
 /** Tests health checks under traffic: through a receiver, istiod and Envoy, and to direct clients. */
 import { assert, assertEquals } from "@std/assert";
 import { statusSchema } from "../../lib/app/admin/status_schema.ts";

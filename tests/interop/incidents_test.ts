@@ -1,3 +1,4 @@
+// timing: heavy
 /** Follows docs/incidents.md and docs/operations.md with their own names, addresses and ports. */
 import { assert, assertNotEquals } from "@std/assert";
 import { interopTest } from "./lib/binaries.ts";

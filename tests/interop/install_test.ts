@@ -1,3 +1,4 @@
+// timing: none
 /** Installs Pinnace from its tarball and from git, in a path with spaces, and runs it offline. */
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { execFileSync } from "node:child_process";

@@ -1,3 +1,4 @@
+// timing: none
 /** Runs the inventory scripts as their README says, with the environment that cron gives. */
 import { assert, assertEquals, assertMatch, assertNotEquals } from "@std/assert";
 import { loadAll } from "js-yaml";

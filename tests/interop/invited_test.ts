@@ -1,3 +1,4 @@
+// timing: none
 /** The manual's guarantees, with the settings that `init`, `invite` and `join` write. */
 import { assert, assertEquals, assertMatch, assertNotMatch, assertRejects } from "@std/assert";
 import { X509Certificate } from "node:crypto";

@@ -1,3 +1,4 @@
+// timing: none
 /** Runs one table of faults, and a model, on every route, and checks what a real istiod holds. */
 import { FAULTS } from "./isolation/faults.ts";
 import { runModel } from "./isolation/model.ts";

@@ -1,3 +1,4 @@
+// timing: none
 import { assert, assertEquals } from "@std/assert";
 import protobuf from "protobufjs/light.js";
 import { KINDS } from "../../lib/base/model/kind.ts";

@@ -1,3 +1,4 @@
+// timing: heavy
 /**
  * Edits services behind an unmodified istiod, over `xds://` and through Kubernetes, while an Envoy
  * without retries takes requests for each. Every service is at another step of one cycle of edits,

@@ -1,3 +1,4 @@
+// timing: none
 /**
  * Serves manifests of every kind to an unmodified istiod, and compares what it has with Istio's own
  * parsing of the files. `SEED` selects the objects and is printed.

@@ -1,3 +1,4 @@
+// timing: none
 /**
  * Gives the same manifests to two unmodified istiods, one as files and one through Pinnace, and
  * compares the clusters, listeners, routes and endpoints that they send to proxies. `SEED` selects

@@ -1,3 +1,4 @@
+// timing: none
 /** Tests Pinnace as the only config source of a current, unmodified istiod. */
 import { assert, assertEquals } from "@std/assert";
 import { pinnace as command } from "../app/cli/command.ts";

@@ -1,3 +1,4 @@
+// timing: none
 /**
  * Sends an object of every kind over every path to a mesh: MCP to Istio 1.5 sinks in both dial
  * directions, MCP over xDS in both variants and every API version, and through a receiver to

@@ -1,3 +1,4 @@
+// timing: none
 /** Runs `pinnace diff` and `pinnace cluster` against what real sinks wrote to a Kubernetes API. */
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import type { Status } from "../../lib/app/admin/status.ts";

@@ -1,3 +1,4 @@
+// timing: light
 /** Tests receivers that write to a real Kubernetes API server, alone or as replicas. */
 import { CHECK } from "./kubernetes/check.ts";
 import { CONFLICTS } from "./kubernetes/conflicts.ts";

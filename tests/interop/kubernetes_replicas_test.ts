@@ -1,3 +1,4 @@
+// timing: heavy
 /**
  * Injects faults into receiver replicas and their edges during constant edits, and checks every
  * change that reaches a real Kubernetes API. See docs/contributing/chaos.md.

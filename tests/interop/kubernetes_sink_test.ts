@@ -1,3 +1,4 @@
+// timing: light
 /** Tests the Kubernetes sink of an edge against a real API server. */
 import { KINDS } from "../../lib/base/model/kind.ts";
 import { ACCESS } from "./kubernetes/access.ts";

@@ -1,3 +1,4 @@
+// timing: heavy
 /** Runs the last release beside this checkout in a cluster, and takes over what any release wrote. */
 import { assertEquals, assertNotEquals, assertObjectMatch } from "@std/assert";
 import { profileSchema } from "../../lib/sites/enrol/profile.ts";

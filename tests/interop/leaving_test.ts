@@ -1,3 +1,4 @@
+// timing: heavy
 /** Leaves Pinnace as docs/recipes.md says, while a sidecar sends requests. */
 import { interopTest } from "./lib/binaries.ts";
 import { ENVOY } from "./lib/envoy.ts";

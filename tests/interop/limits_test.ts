@@ -1,3 +1,4 @@
+// timing: light
 /**
  * Exceeds every limit in docs/reference/limits.md at a listener and at the receiver, using grpc-go or the
  * framer of x/net/http2. Meanwhile, changes flow from Istio's MCP source through both ports to an

@@ -1,3 +1,4 @@
+// timing: none
 /** Tests up to 100,000 services in one file: too much time and memory for the unit tests. */
 import { assert, assertEquals } from "@std/assert";
 import { Peer, PEER_PROTOCOLS } from "../app/daemon/peer.ts";

@@ -1,3 +1,4 @@
+// timing: light
 /** Tests dial-out to the unmodified ResourceSink server of Istio 1.5.10. */
 import { assert, assertEquals } from "@std/assert";
 import { interopTest } from "./lib/binaries.ts";

@@ -1,3 +1,4 @@
+// timing: none
 /** Tests Pinnace's ResourceSource with the unmodified sink library of Istio 1.5.10. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { interopTest } from "./lib/binaries.ts";

@@ -1,3 +1,4 @@
+// timing: none
 /**
  * Tests `merge: endpoints`: a receiver serves istiod one entry for a host that several edges share.
  */

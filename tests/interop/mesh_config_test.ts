@@ -1,3 +1,4 @@
+// timing: none
 /** Tests Pinnace's AggregatedMeshConfigService with Istio's unmodified client. */
 import { assertEquals } from "@std/assert";
 import { interopTest } from "./lib/binaries.ts";

@@ -1,3 +1,4 @@
+// timing: none
 /** Runs the last release beside this checkout, and upgrades it in place. */
 import { assert, assertEquals, assertMatch, assertObjectMatch } from "@std/assert";
 import { Buffer } from "node:buffer";
@@ -6,6 +7,7 @@ import { VERSION } from "../../lib/base/util/version.ts";
 import { pinnace as command } from "../app/cli/command.ts";
 import { quickLaunch } from "../app/daemon/running.ts";
 import { processLaunch } from "../program.ts";
+import { variantsOf } from "../scale.ts";
 import { servedEndpoints, Sites } from "./fixtures/sites.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { edge, receiving } from "./lib/edges.ts";
@@ -26,16 +28,11 @@ function holds(istiod, expected) {
   });
 }
 
-/** Sets the keys whose defaults differ between the releases, so that an upgrade changes nothing. */
-function withoutDefaults(service) {
-  return { ...service, exportTo: ["*"], addresses: service.name === "kept" ? ["240.1.0.1"] : [] };
-}
-
 async function isCurrent(pinnace) {
   return (await pinnace.status()).version === VERSION;
 }
 
-for (const oldRole of ["edge", "receiver"]) {
+for (const oldRole of variantsOf("the old end", ["edge", "receiver"])) {
   interopTest(
     `mixed versions: the ${oldRole} is ${LAST_RELEASE}, and is then upgraded`,
     ["istiod", releasePeer(LAST_RELEASE)],
@@ -46,7 +43,7 @@ for (const oldRole of ["edge", "receiver"]) {
         edge(
           "fra",
           dialled,
-          Object.entries(entries).map((entry) => withoutDefaults(simple(...entry))),
+          Object.entries(entries).map((entry) => simple(...entry)),
         );
       await using receiver = await Pinnace.start(config, optionsOf("receiver"));
       const first = { kept: "10.0.0.1", edited: "10.0.0.2", removed: "10.0.0.3" };
@@ -161,7 +158,7 @@ async function loggedExchange(end, { tunnelAddress }, port, bytes) {
   });
 }
 
-for (const oldRole of ["edge", "receiver"]) {
+for (const oldRole of variantsOf("the old end of a tunnel", ["edge", "receiver"])) {
   interopTest(
     `mixed versions: a tunnel's ${oldRole} is ${LAST_RELEASE}, and is then upgraded`,
     [releasePeer(LAST_RELEASE)],

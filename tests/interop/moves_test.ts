@@ -1,3 +1,4 @@
+// timing: heavy
 /** Moves hosts between services, and services between sites, while a sidecar has callers. */
 import { testRoutes } from "./providers/route_tests.ts";
 import { MOVE_ROUTES } from "./providers/routes.ts";

@@ -1,3 +1,4 @@
+// timing: light
 /**
  * Follows a real Nacos server. It is a third party's build, so the scenario runs in a network
  * namespace without links.

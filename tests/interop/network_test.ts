@@ -1,3 +1,4 @@
+// timing: heavy
 /**
  * One edge with 10,000 services and default timers, reached over slow links and through proxies.
  * The paths run concurrently because each mostly waits for its link.

@@ -1,3 +1,4 @@
+// timing: light
 /**
  * Random operator actions on edge → receiver → istiod. `SEED` and `OPERATOR_PASSES` select
  * other and longer runs; a pass takes every action once, in random order.

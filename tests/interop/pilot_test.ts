@@ -1,3 +1,4 @@
+// timing: none
 /** Tests Pinnace as the only config source of Pilot 1.5.10. */
 import { assertEquals } from "@std/assert";
 import { interopTest } from "./lib/binaries.ts";

@@ -1,3 +1,4 @@
+// timing: light
 /**
  * Connections follow the primary of a service with `healthCheck.primary`, on every route. The
  * servers are fakes; `databases_test.ts` has real ones.

@@ -1,3 +1,4 @@
+// timing: none
 /** Tests `pinnace probe` against go-control-plane and istiod. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { probeUntil } from "../../lib/app/cli/probe/probe.ts";

@@ -1,3 +1,4 @@
+// timing: none
 /** Runs the alert rules and the dashboard's queries in a Prometheus that scrapes real instances. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { load } from "js-yaml";

@@ -1,3 +1,4 @@
+// timing: none
 import { assert, assertEquals } from "@std/assert";
 import fc from "../fast_check.ts";
 import { KINDS } from "../../lib/base/model/kind.ts";

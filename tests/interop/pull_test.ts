@@ -1,3 +1,4 @@
+// timing: none
 /** Tests pulling from another Pinnace and from istiod, which also serves MCP over xDS. */
 import { assert, assertEquals } from "@std/assert";
 import { readConfig, valuesOf } from "./behind_istiod/proxy_config.ts";

@@ -1,3 +1,4 @@
+// timing: light
 /**
  * Tests dialling sinks through a proxy, with rotated certificates, and with several addresses per
  * name.

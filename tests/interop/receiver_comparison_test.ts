@@ -1,3 +1,4 @@
+// timing: none
 /**
  * Runs the comparison of `tests/comparison/` in real time, against a real API server.
  */

@@ -1,3 +1,4 @@
+// timing: none
 /**
  * Tests edges that dial a receiver, which serves their combined resources to an unmodified istiod.
  */

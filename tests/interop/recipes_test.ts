@@ -1,3 +1,4 @@
+// timing: heavy
 /** Follows docs/recipes.md with its own names, addresses and ports. */
 import { variantsOf } from "../scale.ts";
 import { interopTest } from "./lib/binaries.ts";

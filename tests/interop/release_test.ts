@@ -1,3 +1,4 @@
+// timing: none
 /** Checks the workflows and the shell scripts with their linters. */
 import { assertEquals } from "@std/assert";
 import { ROOT } from "../source_files.ts";

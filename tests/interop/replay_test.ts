@@ -1,3 +1,4 @@
+// timing: light
 /**
  * Replays recorded client requests against Pinnace and go-control-plane. The responses must match
  * except for the intended differences.

@@ -1,3 +1,4 @@
+// timing: light
 /** Counts the requests that fail during the events of `requests/events.ts`, on a one-node cluster. */
 import { interopTest } from "./lib/binaries.ts";
 import { KUBE_PEERS } from "./lib/kube.ts";

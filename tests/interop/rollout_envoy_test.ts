@@ -1,3 +1,4 @@
+// timing: light
 /** Tests a three-wave rollout with Envoy in the first wave and dialled sinks in the other two. */
 import { assert, assertEquals } from "@std/assert";
 import { statusSchema } from "../../lib/app/admin/status_schema.ts";

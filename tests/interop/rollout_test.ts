@@ -1,3 +1,4 @@
+// timing: light
 /** Tests waves, pins, rollbacks and verification with grpc-go clients and istiod. */
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { statusSchema } from "../../lib/app/admin/status_schema.ts";

@@ -20,87 +20,21 @@ import { variantKey } from "../variant.ts";
 import { ALL, buildPeers } from "./lib/build.ts";
 import { missingForNode, NODE_PEERS } from "./lib/node_peers.ts";
 import { RELEASE_PEERS } from "./lib/releases.ts";
+import { type Timing, timingIn, TIMINGS } from "./lib/timing.ts";
 
 const FOLDER = fileURLToPath(new URL(".", import.meta.url));
 const SUFFIX = "_test.ts";
 
-/**
- * These mostly wait for timers and slow links, and some depend on their timing. They compete only
- * with each other and one of {@link STEADY_LOAD}. The longest come first.
- */
-const WAITING = [
-  "nacos",
-  "replay",
-  "databases",
-  "primary",
-  "envoy_operation",
-  "consul",
-  "grpc_routes",
-  "operator",
-  "limits",
-  "reach",
-  "store_disk",
-  "rollout",
-  "health",
-  "envoy_warming",
-  "source",
-  "rollout_envoy",
-  "h2spec",
-  "grpc_conformance",
-  "mcp_sink",
-];
+/** The number of files of each kind that run at once. Those that are timed then fit into two cores. */
+const WIDTHS: Readonly<Record<Timing, number>> = { heavy: 1, light: 2, none: 3 };
 
-/**
- * These send requests at a fixed rate, time an outage, or make handshakes within the default limits
- * while they load 10,000 services or start a JVM. Two at once can leave too little CPU.
- */
-const STEADY_LOAD = ["dubbo", "grpc", "grpc_faults", "tunnel", "istiod_edits", "network"];
-
-/** These do not depend on timing, and run on the CPU time that the two groups above leave. */
-const BACKGROUND = [
-  "tls_matrix",
-  "status_page",
-  "tls_chains",
-  "istiod",
-  "istiod_meaning",
-  "alert_rules",
-  "envoy_validate",
-  "pull",
-  "examples",
-  "xds",
-  "many_services",
-  "istiod_kinds",
-  "validation_kinds",
-  "mcp_source",
-  "mesh_config",
-  "istio_json",
-  "certs",
-  "shells",
-  "prometheus",
-  "check",
-  "protos",
-  "pilot",
-  "probe",
-  "alertmanager",
-  "clients_guide",
-  "validation",
-  "tls",
-  "envoy_meaning",
-  "envoy_accepts",
-  "envoy_random",
-  "traffic",
-  "side_services",
-  "tcp_port",
-  "file_mount",
-  "guide",
-  "incidents",
-  "kinds_everywhere",
-  "sparse",
-  "tour",
-];
-
-/** The longest of the other files start first, so that none of them runs alone at the end. */
+/** The longest files start first, so that none of them runs alone at the end. */
 const LONG = [
+  "requests",
+  "nacos",
+  "databases",
+  "git",
+  "service",
   "dubbo",
   "waypoint",
   "recipes",
@@ -121,9 +55,8 @@ const LONG = [
 ];
 
 /**
- * These boot systemd, the first also a Kubernetes node, and mostly wait. Their cgroup gives them a CPU
- * share that other files cannot take, so they run beside those that do not depend on timing. At full
- * size they run alone, because a large push would leave the others no CPU time.
+ * These boot systemd, the first also a Kubernetes node. At full size they run alone, because a large
+ * push would leave the others no CPU time.
  */
 const WITH_SYSTEMD = ["requests", "service", "git"];
 
@@ -138,6 +71,14 @@ const V8_FLAGS = "--v8-flags=--single-threaded-gc,--min-semi-space-size=16";
 
 const OWN_FLAGS = ["--full", "--build-only"];
 
+function pathOf(name: string): string {
+  return `${FOLDER}${name}${SUFFIX}`;
+}
+
+function timingOf(name: string): Timing {
+  return timingIn(Deno.readTextFileSync(pathOf(name)), `tests/interop/${name}${SUFFIX}`);
+}
+
 /** Returns the names of the chosen files, or else of all, in the order in which they start. */
 function selectFiles(chosen: readonly string[]): string[] {
   const all = [...Deno.readDirSync(FOLDER)]
@@ -149,7 +90,7 @@ function selectFiles(chosen: readonly string[]): string[] {
       `there is no tests/interop/${unknown}${SUFFIX}; correct the name, or join an option's value with =`,
     );
   }
-  const ordered = new Set([...WAITING, ...LONG, ...all.sort()]);
+  const ordered = new Set([...LONG, ...all.sort()]);
   return [...ordered].filter((name) => chosen.length === 0 || chosen.includes(name));
 }
 
@@ -219,27 +160,18 @@ async function main(args: readonly string[]): Promise<void> {
   }
   if (isFull) Deno.env.set("TEST_FULL", "1");
   const options = args.filter((arg) => arg.startsWith("-") && !OWN_FLAGS.includes(arg));
-  const jobs = names.map((name): Job => ({
+  const jobOf = (name: string): Job => ({
     name,
-    args: ["test", V8_FLAGS, "--allow-all", "--no-check", ...options, `${FOLDER}${name}${SUFFIX}`],
+    args: ["test", V8_FLAGS, "--allow-all", "--no-check", ...options, pathOf(name)],
     isOnline: ONLINE.includes(name),
-    isBackground: BACKGROUND.includes(name),
+    isBackground: timingOf(name) === "none",
+  });
+  const alone = isFull ? names.filter((name) => WITH_SYSTEMD.includes(name)) : [];
+  const groups = TIMINGS.map((timing) => ({
+    jobs: names.filter((name) => timingOf(name) === timing && !alone.includes(name)).map(jobOf),
+    width: WIDTHS[timing],
   }));
-  const cores = Math.min(navigator.hardwareConcurrency, 4);
-  const waiting = jobs.filter(({ name }) => WAITING.includes(name));
-  const loading = jobs.filter(({ name }) => STEADY_LOAD.includes(name));
-  const onNode = jobs.filter(({ name }) => WITH_SYSTEMD.includes(name));
-  const background = jobs.filter(({ isBackground }) => isBackground);
-  const grouped = [...waiting, ...loading, ...background, ...onNode];
-  const others = jobs.filter((job) => !grouped.includes(job));
-  const untimed = [{ jobs: others, width: cores + 1 }, { jobs: onNode, width: 1 }];
-  await runSuite(
-    [{ jobs: waiting, width: cores }, { jobs: loading, width: 1 }, {
-      jobs: background,
-      width: cores + 1,
-    }],
-    ...isFull ? untimed.map((group) => [group]) : [untimed],
-  );
+  await runSuite(groups, [{ jobs: alone.map(jobOf), width: 1 }]);
 }
 
 await runScript(() => main(Deno.args));

@@ -1,3 +1,4 @@
+// timing: none
 /** Validates SARIF output against the 2.1.0 schema, as Microsoft ships it on npm. */
 import { assert, assertEquals } from "@std/assert";
 import { Ajv } from "ajv";

@@ -1,3 +1,4 @@
+// timing: light
 /** Installs and upgrades the service on machines with a real systemd. See `service/main.ts`. */
 import { interopTest } from "./lib/binaries.ts";
 import { LAST_RELEASE, releasePeer } from "./lib/releases.ts";

@@ -1,3 +1,4 @@
+// timing: none
 /** The command line in real bash, zsh and fish: completion on a terminal, and pipes. */
 import { assertEquals } from "@std/assert";
 import { dirname } from "node:path";

@@ -1,3 +1,4 @@
+// timing: none
 /**
  * Tests the services other than ADS and MCP with grpcurl, grpc-health-probe, and grpc-go's
  * reflection and health clients.

@@ -1,3 +1,4 @@
+// timing: heavy
 /**
  * Makes up to 2,000 random changes at two edges while killing processes. istiod must
  * end up with exactly the edges' resources. `SEED` selects the actions.

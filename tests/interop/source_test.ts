@@ -1,3 +1,4 @@
+// timing: light
 /**
  * Tests the receiver with Istio's unmodified MCP source library, and compares it with Istio's own
  * sink.

@@ -1,3 +1,4 @@
+// timing: none
 /**
  * Tests that state-of-the-world clients with many clusters are sent only changed endpoints and keep
  * the rest.

@@ -1,3 +1,4 @@
+// timing: none
 /** The status page in Chromium, against a running edge and receiver. */
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import axe from "axe-core";

@@ -1,3 +1,4 @@
+// timing: light
 /**
  * Tests a Pinnace process whose store is on a real disk that is filled, made read-only, emptied and
  * unmounted.

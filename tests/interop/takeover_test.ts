@@ -1,12 +1,14 @@
-/** Stops each machine of a site in turn, under a sidecar's calls. The workload `takeover` has the times. */
+// timing: heavy
+/** Stops each machine of a site in turn, under a proxy's calls. The workload `takeover` has the times. */
 import { assertEquals } from "@std/assert";
-import { runsInFull } from "../scale.ts";
+import { runsInFull, variantsOf } from "../scale.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { ENVOY } from "./lib/envoy.ts";
 import { KUBE_PEERS } from "./lib/kube.ts";
 import { describeFailures } from "./takeover/calls.ts";
 import { startCluster } from "./takeover/cluster.ts";
 import { ProcessEdge } from "./takeover/edge.ts";
+import { SITES, stopWithPooledRequests } from "./takeover/single_receiver.ts";
 import { type Placement, Site } from "./takeover/site.ts";
 
 type TwoMachines = Site<ProcessEdge>;
@@ -35,7 +37,7 @@ async function silenceActive(site: TwoMachines, placement: Placement): Promise<v
   assertEquals(await site.calls.carrier(), site.active.name, "the site has moved back");
 }
 
-interopTest("takeover: a site survives its machine", [...KUBE_PEERS, "istiod", ENVOY], async () => {
+async function surviveAtReplicas(): Promise<void> {
   await using stack = new AsyncDisposableStack();
   const cluster = await startCluster(stack);
   const site = await Site.open(stack, cluster, (host, name) => {
@@ -52,4 +54,15 @@ interopTest("takeover: a site survives its machine", [...KUBE_PEERS, "istiod", E
     const processes = [...cluster.replicas, ...site.machines.map(({ edge }) => edge)];
     throw new Error(processes.map((one) => one.describe()).join("\n"), { cause });
   }
-});
+}
+
+for (const route of variantsOf("takeover", ["replicas", ...Object.keys(SITES)])) {
+  if (route === "replicas") {
+    const peers = [...KUBE_PEERS, "istiod", ENVOY];
+    interopTest("takeover: a site survives its machine at replicas", peers, surviveAtReplicas);
+  } else {
+    const title =
+      `takeover: a planned stop at ${route} of a single receiver cuts no request of 8 s`;
+    interopTest(title, [ENVOY], () => stopWithPooledRequests(route));
+  }
+}

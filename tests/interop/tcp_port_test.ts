@@ -1,3 +1,4 @@
+// timing: none
 /** Adds TCP services to a port that is in use, and checks where Envoy's connections go. */
 import { assertEquals } from "@std/assert";
 import { runsInFull } from "../scale.ts";

@@ -1,3 +1,4 @@
+// timing: none
 /**
  * The chain matrix over real connections to `openssl s_server` and from `openssl s_client`.
  * `tests/core/net/tls/x509/verify_chain_test.ts` compares the same expectations with `openssl verify`.

@@ -1,3 +1,4 @@
+// timing: none
 /** Tests invalid and changing certificates and tokens, with grpc-go and Envoy as clients. */
 import { assertEquals, assertMatch } from "@std/assert";
 import type { Status } from "../../lib/app/admin/status_schema.ts";

@@ -1,3 +1,4 @@
+// timing: none
 /** Tests a mutual TLS listener against grpc-go's handshakes and reconnects. */
 import { assert, assertEquals } from "@std/assert";
 import { Authority, DAY, LONG_AGO, stamp, TempFolder } from "../core/net/tls/certificates.ts";

@@ -1,3 +1,4 @@
+// timing: none
 /** Runs the first part of docs/getting-started.md, as written, against a real istiod. */
 import { interopTest } from "./lib/binaries.ts";
 import { runInOwnNetwork } from "./lib/own_network.ts";

@@ -1,3 +1,4 @@
+// timing: none
 /**
  * Tests generated VirtualServices and DestinationRules in an unmodified istiod, in the config that
  * it sends to sidecars, and in Pilot 1.5.

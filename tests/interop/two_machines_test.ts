@@ -1,4 +1,6 @@
-/** A site with two machines at the chart's replicas. Unit tests run the same at a single receiver. */
+// timing: light
+/** A site's standby takes over, and does no harm by that. */
+import { variantsOf } from "../scale.ts";
 import { startReplicas } from "./invited/receivers.ts";
 import {
   emptyMachineYields,
@@ -6,14 +8,19 @@ import {
   takesTurns,
   waitsForBoth,
 } from "./invited/two_machines.ts";
+import { runScenarios } from "./kubernetes/scenario.ts";
+import { TAKEOVERS } from "./kubernetes/takeovers.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { KUBE_PEERS } from "./lib/kube.ts";
 
+// Unit tests run the same steps at a single receiver.
 interopTest("two machines: the chart's replicas", [...KUBE_PEERS, "helm"], async (t) => {
   await using stack = new AsyncDisposableStack();
   const receiver = await startReplicas(stack);
-  await t.step("they take turns at one replica", () => takesTurns(receiver, "near", 0));
-  await t.step("they take turns at two replicas", () => takesTurns(receiver, "far", 1));
+  for (const site of variantsOf("turns at one replica or two", ["near", "far"])) {
+    const [place, replica] = site === "near" ? ["one replica", 0] : ["two replicas", 1];
+    await t.step(`they take turns at ${place}`, () => takesTurns(receiver, site, replica));
+  }
   await t.step("an empty machine yields", () => emptyMachineYields(receiver, "new"));
   await t.step("the fleet waits for the files of both", () => waitsForBoth(receiver, "git"));
   await t.step(
@@ -21,3 +28,9 @@ interopTest("two machines: the chart's replicas", [...KUBE_PEERS, "helm"], async
     () => reportsTheft(receiver, "copy", "second"),
   );
 });
+
+interopTest(
+  "two machines: a takeover moves no primary and deletes no service",
+  KUBE_PEERS,
+  (t) => runScenarios(t, TAKEOVERS, { crds: ["ServiceEntry", "WorkloadEntry", "VirtualService"] }),
+);

@@ -1,3 +1,4 @@
+// timing: heavy
 /** Upgrades the last release to this checkout under traffic, with the files of that release's guide. */
 import { variantsOf } from "../scale.ts";
 import { interopTest } from "./lib/binaries.ts";

@@ -1,3 +1,4 @@
+// timing: none
 /**
  * Compares the `istio/*` rules with Istio's validation for every kind, on handwritten objects and
  * mutations. Both must reject the same objects and warn about the same accepted ones.

@@ -1,3 +1,4 @@
+// timing: none
 /**
  * Compares the `istio/*` rules with Istio's validation, built from its Go module. Both must report
  * the same number of errors and warnings for every object, and Istio must accept every object

@@ -1,3 +1,4 @@
+// timing: heavy
 /**
  * Sends requests through waypoints that a real istiod configures in ambient mode, to the services of
  * an edge that writes to the cluster, and of invited sites with and without the tunnel.

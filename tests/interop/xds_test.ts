@@ -1,3 +1,4 @@
+// timing: none
 /**
  * Tests MCP over xDS, state of the world and delta, with a client built on the go-control-plane and
  * istio.io/api types.

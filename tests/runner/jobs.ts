@@ -20,6 +20,8 @@ export interface JobResult {
   readonly name: string;
   readonly ok: boolean;
   readonly seconds: number;
+  /** That of the job and of the processes that it has waited for. */
+  readonly cpuSeconds: number;
   /** The variants and scenarios that the job says it did not run. */
   readonly leftOut: readonly string[];
 }
@@ -92,5 +94,5 @@ async function runJob(
   print(output);
   print(`-- ${name}: ${seconds.toFixed(0)} s, ${cpuSeconds} s of CPU time`);
   if (code !== 0) print(`FAIL ${name}: ${code === TIMED_OUT ? "timed out" : `exit code ${code}`}`);
-  return { name, ok: code === 0, seconds, leftOut: leftOutIn(output) };
+  return { name, ok: code === 0, seconds, cpuSeconds, leftOut: leftOutIn(output) };
 }

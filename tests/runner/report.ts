@@ -32,8 +32,16 @@ export function leftOutIn(output: string): string[] {
   return [...new Set(lines)].map((line) => line.slice(LEFT_OUT.length));
 }
 
+/** Prints the time and CPU time of every job, the longest first. `.ci/run` repeats these lines. */
+export function printTimes(jobs: readonly (Duration & { readonly cpuSeconds: number })[]): void {
+  const padded = (seconds: number): string => seconds.toFixed(0).padStart(4);
+  for (const { name, seconds, cpuSeconds } of jobs.toSorted((a, b) => b.seconds - a.seconds)) {
+    print(`time: ${padded(seconds)} s, CPU ${padded(cpuSeconds)} s  ${name}`);
+  }
+}
+
 /** `.ci/run` repeats these lines in its summary. */
-export function printSlowest(durations: readonly Duration[]): void {
+function printSlowest(durations: readonly Duration[]): void {
   const sorted = durations.toSorted((a, b) => b.seconds - a.seconds);
   for (const { name, seconds } of sorted.slice(0, SHOWN)) {
     print(`slowest: ${seconds.toFixed(0).padStart(4)} s  ${name}`);

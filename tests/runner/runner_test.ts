@@ -1,5 +1,8 @@
-import { assertEquals, assertMatch } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertThrows } from "@std/assert";
+import { globSync } from "node:fs";
+import { timingIn } from "../interop/lib/timing.ts";
 import { fullTest } from "../scale.ts";
+import { ROOT } from "../source_files.ts";
 import { stub } from "../stub.ts";
 import { runJobs } from "./jobs.ts";
 import { durationsByFile } from "./report.ts";
@@ -15,6 +18,16 @@ Deno.test("runner: a file's time is that of its tests, without counting steps tw
     name: "y.ts",
     seconds: 8,
   }]);
+});
+
+Deno.test("runner: each interop file declares its timing, and there is no default", () => {
+  const files = globSync("tests/interop/*_test.ts", { cwd: ROOT });
+  assert(files.length > 0);
+  for (const file of files) timingIn(Deno.readTextFileSync(`${ROOT}/${file}`), file);
+  assertEquals(timingIn("// timing: heavy\r\n", "a_test.ts"), "heavy");
+  for (const text of ["/** A test. */\n", "// timing: some\n", "\n// timing: none\n"]) {
+    assertThrows(() => timingIn(text, "a_test.ts"), Error, "a_test.ts:1:1: the file does not say");
+  }
 });
 
 fullTest(
@@ -34,6 +47,7 @@ fullTest(
     const results = await runJobs(jobs, 1, new AbortController().signal);
     assertEquals(results.map(({ ok }) => ok), [false, false, true]);
     assertEquals(results.map(({ leftOut }) => leftOut), [[], [], ["a case"]]);
+    assertEquals(results.filter(({ cpuSeconds }) => !Number.isFinite(cpuSeconds)), []);
     assertMatch(lines.join("\n"), /the reason\n.*\nFAIL fails: exit code 3/);
   },
 );

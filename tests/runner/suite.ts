@@ -6,7 +6,7 @@
 import { interruptSignal } from "../../lib/app/cli/interrupt.ts";
 import { bundleInto } from "./bundle.ts";
 import { type Job, type JobResult, runJobs } from "./jobs.ts";
-import { print, printSlowest } from "./report.ts";
+import { print, printTimes } from "./report.ts";
 
 /** Jobs that may run beside each other, at most `width` at a time. */
 export interface Group {
@@ -27,7 +27,7 @@ export async function runSuite(...phases: readonly (readonly Group[])[]): Promis
     const running = groups.map(({ jobs, width }) => runJobs(jobs, width, interrupt.signal));
     results.push(...(await Promise.all(running)).flat());
   }
-  printSlowest(results);
+  printTimes(results);
   for (const { name, leftOut } of results.toSorted((a, b) => a.name.localeCompare(b.name))) {
     for (const what of leftOut) print(`not run: in ${name}, ${what}`);
   }
