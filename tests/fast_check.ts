@@ -1,5 +1,5 @@
 /** fast-check with a fixed seed, so that a commit passes or fails the same way on every run. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { SEED } from "./seed.ts";
 
 fc.configureGlobal({ seed: SEED });

@@ -23,13 +23,14 @@ export const transcriptFuzzer: Fuzzer = {
     for (const [number, { title, property }] of ALL_SCHEDULES.entries()) {
       if (failures.length === MAX_FAILURES) break;
       if (only !== undefined && only !== number) continue;
-      const details = await fc.check(property, { seed: seed + number, numRuns: each });
-      cases += details.numRuns;
-      const protocol = title.split(":")[0]!;
-      if (!details.failed) tally[protocol] = (tally[protocol] ?? 0) + details.numRuns;
-      else {
+      try {
+        await fc.assert(property, { seed: seed + number, numRuns: each });
+        const protocol = title.split(":")[0]!;
+        tally[protocol] = (tally[protocol] ?? 0) + each;
+        cases += each;
+      } catch (error) {
         const again = `deno task fuzz transcripts --seed ${seed} --count ${count} --case ${number}`;
-        failures.push(`${title}\nreproduce: ${again}\n${fc.defaultReportMessage(details)}`);
+        failures.push(`${title}\nreproduce: ${again}\n${Deno.inspect(error)}`);
       }
     }
     return { cases, tally, failures };

@@ -70,7 +70,7 @@ interopTest("envoy: every golden case passes --mode validate", [ENVOY], async ()
 
 interopTest("envoy: random services pass --mode validate", [ENVOY], async () => {
   await using trusted = await TlsFixtures.create();
-  for (const catalogue of fc.sample(catalogues, { numRuns: RUNS })) {
+  for (const catalogue of await fc.sample(catalogues, { numRuns: RUNS })) {
     const resources = resourcesOf(viewOf(catalogue));
     const servicesJson = () => JSON.stringify([...catalogue.services.values()], null, 1);
     const served = await validate(trusted.in(asServed(resources)));

@@ -163,7 +163,7 @@ interopTest(
   [CURRENT_PROTOS],
   async () => {
     const go = new GoProgram(CURRENT_PROTOS);
-    const made = randomMessages(CODED);
+    const made = await randomMessages(CODED);
     const read = lines(await go.run(["read"], jsonLines(made)));
     assertEquals(read.length, made.length);
     read.forEach((line, i) => {
@@ -179,7 +179,7 @@ interopTest(
 
 interopTest("protos: partially defined types round-trip through Go", [CURRENT_PROTOS], async () => {
   const go = new GoProgram(CURRENT_PROTOS);
-  const made = randomMessages(PARTLY_CODED_XDS);
+  const made = await randomMessages(PARTLY_CODED_XDS);
   const read = lines(await go.run(["read"], jsonLines(made)));
   assertEquals(read.length, made.length);
   read.forEach((line, i) => {
@@ -211,7 +211,7 @@ interopTest("protos: MCP requests and responses round-trip through the legacy Go
   LEGACY_PROTOS,
 ], async () => {
   const go = new GoProgram(LEGACY_PROTOS);
-  const made = randomMessages(MCP_MESSAGES);
+  const made = await randomMessages(MCP_MESSAGES);
   const read = lines(await go.run(["read"], jsonLines(made)));
   assertEquals(read.length, made.length);
   read.forEach((line, i) => {
@@ -264,11 +264,13 @@ interface Made {
 }
 
 /** Returns 100 random messages of each type. */
-function randomMessages(types: readonly string[]): Made[] {
-  return types.flatMap((type) =>
-    fc.sample(arbitraryMessage(root.lookupType(type)), { numRuns: 100 })
-      .map((value) => ({ type, value, bytes: encode(type, value).toBase64() }))
-  );
+async function randomMessages(types: readonly string[]): Promise<Made[]> {
+  const made: Made[] = [];
+  for (const type of types) {
+    const values = await fc.sample(arbitraryMessage(root.lookupType(type)), { numRuns: 100 });
+    for (const value of values) made.push({ type, value, bytes: encode(type, value).toBase64() });
+  }
+  return made;
 }
 
 function jsonLines(list: readonly { type: string; bytes: string }[]): string {

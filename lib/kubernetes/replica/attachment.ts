@@ -4,9 +4,9 @@
  * `ReplicaAttachment`. The part for one connection is a `ConnectedReplica`, which attaches itself
  * there to be given the edges that arrive.
  */
-import type { ObjectName } from "../../base/model/blocks.ts";
 import type { TunnelSettings } from "../../base/model/tunnel.ts";
 import type { TunnelHub } from "../../sites/tunnel/transport/hub.ts";
+import type { Sources } from "../../sources/ingest/sources.ts";
 import type { Admission, Contacts, ReceiverBackend } from "../../sources/receiver/backend.ts";
 
 /** A replica while it is connected to its cluster. */
@@ -23,8 +23,8 @@ export type TunnelKeeper = Pick<ReceiverBackend, "placementOf" | "handOver" | "w
 export interface ReplicaAttachment {
   /** Returns undefined while tunnels are off. The hub outlives the restarts of the sink. */
   readonly tunnel: () => { readonly hub: TunnelHub; readonly settings: TunnelSettings } | undefined;
-  /** Whether the grants of an owner, connected or not, cover an object's kind and namespace. */
-  readonly mayHave: (owner: string, object: ObjectName) => boolean;
+  /** Returns the grants of an owner, connected or not. */
+  readonly grantsOf: Sources["grantsOf"];
   /** Passes arriving sources to this replica until the result is disposed. */
   attach(replica: ConnectedReplica): Disposable;
   /** Records why the replica is not connected. */

@@ -28,7 +28,6 @@ import type {
 } from "../../sources/receiver/backend.ts";
 import { ReplicaListing } from "./listing.ts";
 import type { ConnectedReplica, ReplicaAttachment, TunnelKeeper } from "./attachment.ts";
-import { isWithdrawn } from "./withdrawn.ts";
 import type { RefusedDial } from "../../sites/fleet/refusals.ts";
 import { REFUSAL_PHRASES } from "../../base/model/wire_phrases.ts";
 
@@ -53,7 +52,7 @@ export class ReplicaBackend implements ReceiverBackend, ReplicaAttachment {
   /** The sink that writes to the cluster. */
   sink: KubernetesSinkSettings | undefined;
   readonly tunnel: ReplicaAttachment["tunnel"];
-  readonly mayHave: ReplicaAttachment["mayHave"];
+  readonly grantsOf: ReplicaAttachment["grantsOf"];
   readonly #options: ReplicaBackendOptions;
   readonly #keepers = new WeakMap<TunnelHub, TunnelKeeper>();
   #connected: ConnectedReplica | undefined;
@@ -63,8 +62,7 @@ export class ReplicaBackend implements ReceiverBackend, ReplicaAttachment {
   constructor(options: ReplicaBackendOptions) {
     this.#options = options;
     this.tunnel = () => options.receiver.tunnelling?.entrance;
-    this.mayHave = (owner, object) =>
-      !isWithdrawn(object, options.receiver.sources.grantsOf(owner));
+    this.grantsOf = (owner) => options.receiver.sources.grantsOf(owner);
   }
 
   /** Edges must reach a replica with tunnels during an outage, so it stays in its Service. */

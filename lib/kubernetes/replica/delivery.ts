@@ -3,6 +3,7 @@
  * cluster, or stands by while the other edge of an HA pair is served. These are the types and
  * constants that both kinds of delivery share.
  */
+import type { ObjectName } from "../../base/model/blocks.ts";
 import { errorMessage } from "../../base/util/error_message.ts";
 import type { Logger } from "../../base/log/log.ts";
 import type { Settings } from "../../base/model/settings.ts";
@@ -10,7 +11,6 @@ import type { Delivery } from "../../sources/receiver/backend.ts";
 import type { Problems } from "../../core/plugin/problem_report.ts";
 import type { Select } from "../../core/view/select.ts";
 import type { Cluster } from "../sink/live/cluster.ts";
-import type { ReplicaAttachment } from "./attachment.ts";
 import type { Leases } from "./lease.ts";
 import type { LeaseDirectory } from "./directory.ts";
 import type { Liveness } from "./liveness.ts";
@@ -25,8 +25,8 @@ export interface ReplicaContext {
   readonly liveness: Liveness;
   readonly log: Logger;
   readonly settings: () => Settings;
-  /** See `ReplicaAttachment.mayHave`. */
-  readonly mayHave: ReplicaAttachment["mayHave"];
+  /** Whether the grants of an owner, connected or not, cover an object's kind and namespace. */
+  readonly mayHave: (owner: string, object: ObjectName) => boolean;
   /** Returns undefined while neither this replica nor any other has tunnels. */
   readonly tunnels: () => ReplicaTunnels | undefined;
   /** The sink's `peers` filter. */

@@ -275,7 +275,7 @@ Deno.test("new endpoints: no sequence of events serves one early, or drops one t
     fc.record({ wait: fc.constantFrom(10, 70, NOTICED) }),
     fc.constantFrom("unpin", "promote", "restart"),
   );
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.array(step, { minLength: 10, maxLength: 20 }),
     async (steps) => {
       await using site = await serving(checked("a", [1]), MANUAL);

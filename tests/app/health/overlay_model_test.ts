@@ -52,7 +52,7 @@ function verify(site: HealthSite): void {
 }
 
 Deno.test("overlay: any sequence of edits, failures and rollout actions gives live endpoints", async () => {
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.array(step, { minLength: 10, maxLength: 25 }),
     async (steps) => {
       await using site = await HealthSite.start(

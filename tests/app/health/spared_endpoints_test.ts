@@ -115,7 +115,7 @@ Deno.test("spared endpoints: once all fail, no push withdraws one that passed un
     dead: fc.oneof(fc.constant(ALL), fc.subarray(ALL)),
     wait: fc.integer({ min: 1, max: 35 }),
   });
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.array(step, { minLength: 3, maxLength: 6 }),
     fc.constantFrom(0, 0.5),
     async (steps, minHealthy) => {

@@ -46,7 +46,7 @@ Deno.test("isWithin: compares localities by whole segments", () => {
   assertEquals(isWithin("", "eu"), false);
 });
 
-Deno.test("prioritiesOf: ranks by the first matching locality, without gaps", () => {
+Deno.test("prioritiesOf: ranks by the first matching locality, without gaps", async () => {
   const of = (localities: readonly string[], failover?: readonly string[]) =>
     prioritiesOf(localities.map((locality) => ({ locality })), failover);
   assertEquals(of(["eu/fra/a", "eu/ams", "us", ""], ["eu/fra", "eu"]), [0, 1, 2, 2]);
@@ -54,11 +54,13 @@ Deno.test("prioritiesOf: ranks by the first matching locality, without gaps", ()
   assertEquals(of(["us", "eu"]), [0, 0]);
   assertEquals(of([], ["eu"]), []);
   const locality = fc.constantFrom("eu", "eu/fra", "eu/fra/a", "us", "us/nyc", "ap", "");
-  fc.assert(fc.property(fc.array(locality), fc.uniqueArray(locality), (localities, failover) => {
-    const found = of(localities, failover.filter(Boolean));
-    const distinct = [...new Set(found)].sort((a, b) => a - b);
-    assertEquals(distinct, distinct.map((_, index) => index));
-  }));
+  await fc.assert(
+    fc.property(fc.array(locality), fc.uniqueArray(locality), (localities, failover) => {
+      const found = of(localities, failover.filter(Boolean));
+      const distinct = [...new Set(found)].sort((a, b) => a - b);
+      assertEquals(distinct, distinct.map((_, index) => index));
+    }),
+  );
 });
 
 Deno.test("hasLabels: requires every label to match", () => {

@@ -3,7 +3,7 @@ import { differingKeys, sortedMapOf, withValues } from "../../../lib/base/util/s
 import fc from "../../fast_check.ts";
 import { runs } from "../../scale.ts";
 
-Deno.test("sorted map: equals a plain map after any edits, and leaves earlier copies alone", () => {
+Deno.test("sorted map: equals a plain map after any edits, and leaves earlier copies alone", async () => {
   // Runs of neighbouring keys fill, split and empty whole nodes.
   const run = fc.tuple(fc.nat(600), fc.oneof(fc.nat(2), fc.nat(300)), fc.boolean());
   const property = fc.property(fc.array(fc.array(run, { maxLength: 3 })), (steps) => {
@@ -25,5 +25,5 @@ Deno.test("sorted map: equals a plain map after any edits, and leaves earlier co
       [map, model] = [next, wanted];
     });
   });
-  fc.assert(property, runs(200));
+  await fc.assert(property, runs(200));
 });

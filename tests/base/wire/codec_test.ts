@@ -11,13 +11,13 @@ const SELECTOR = "istio.networking.v1alpha3.WorkloadSelector";
 
 type Fields = Record<string, unknown>;
 
-Deno.test("codec: round-trips every message type", () => {
+Deno.test("codec: round-trips every message type", async () => {
   const types = messageTypes();
   assert(types.length > 40, "the descriptor contains all packages");
   for (const type of types) {
     const name = nameOf(type);
     const holds = (value: object) => assertEquals(decode<object>(name, encode(name, value)), value);
-    fc.assert(fc.property(arbitraryMessage(type), holds), runs(20));
+    await fc.assert(fc.property(arbitraryMessage(type), holds), runs(20));
   }
 });
 
@@ -75,12 +75,12 @@ Deno.test("codec: a duplicate scalar overwrites and a duplicate message merges",
   assertEquals(read.errorDetail, { code: 5, message: "x", details: [] });
 });
 
-Deno.test("codec: map insertion order does not affect the bytes", () => {
+Deno.test("codec: map insertion order does not affect the bytes", async () => {
   const names = fc.uniqueArray(fc.string({ unit: "binary" }), { maxLength: 20 });
   const twice = names.chain((list) =>
     fc.tuple(fc.constant(list), fc.shuffledSubarray(list, { minLength: list.length }))
   );
-  fc.assert(fc.property(twice, ([one, other]) => {
+  await fc.assert(fc.property(twice, ([one, other]) => {
     const map = (keys: string[]) => Object.fromEntries(keys.map((key) => [key, `${key}'s`]));
     const [a, b] = [one, other].map((keys) =>
       encode(REQUEST, { initialResourceVersions: map(keys) })

@@ -61,8 +61,8 @@ function controlPlane(e: Envelope) {
   return e.controlPlane === undefined ? {} : { controlPlane: { identifier: e.controlPlane } };
 }
 
-Deno.test("compose: a state-of-the-world response decodes like one encoded whole", () => {
-  fc.assert(fc.property(envelope, runs, (e, list) => {
+Deno.test("compose: a state-of-the-world response decodes like one encoded whole", async () => {
+  await fc.assert(fc.property(envelope, runs, (e, list) => {
     const pieces = list.map((run) => encodeResources("sotw", ANY, run));
     const whole = discoveryResponseCodec.encode({
       versionInfo: e.version,
@@ -78,8 +78,8 @@ Deno.test("compose: a state-of-the-world response decodes like one encoded whole
   }));
 });
 
-Deno.test("compose: a delta response decodes like one encoded whole", () => {
-  fc.assert(fc.property(envelope, runs, (e, list) => {
+Deno.test("compose: a delta response decodes like one encoded whole", async () => {
+  await fc.assert(fc.property(envelope, runs, (e, list) => {
     const pieces = list.map((run) => encodeResources("delta", ANY, run));
     const whole = deltaDiscoveryResponseCodec.encode({
       systemVersionInfo: e.version,
@@ -100,8 +100,8 @@ Deno.test("compose: a delta response decodes like one encoded whole", () => {
   }));
 });
 
-Deno.test("compose: an MCP Resources message equals one encoded whole", () => {
-  fc.assert(fc.property(envelope, runs, (e, list) => {
+Deno.test("compose: an MCP Resources message equals one encoded whole", async () => {
+  await fc.assert(fc.property(envelope, runs, (e, list) => {
     const pieces = list.map((run) => encodeResources("mcp", ANY, run));
     const whole = resourcesCodec.encode({
       systemVersionInfo: e.version,
@@ -117,8 +117,8 @@ Deno.test("compose: an MCP Resources message equals one encoded whole", () => {
   }));
 });
 
-Deno.test("compose: a MeshConfigResponse equals one encoded whole", () => {
-  fc.assert(fc.property(envelope, runs, (e, list) => {
+Deno.test("compose: a MeshConfigResponse equals one encoded whole", async () => {
+  await fc.assert(fc.property(envelope, runs, (e, list) => {
     const pieces = list.map((run) => encodeResources("mesh-config", ANY, run));
     const whole = meshConfigResponseCodec.encode({
       versionInfo: e.version,
@@ -130,8 +130,8 @@ Deno.test("compose: a MeshConfigResponse equals one encoded whole", () => {
   }));
 });
 
-Deno.test("compose: an IncrementalMeshConfigResponse equals one encoded whole", () => {
-  fc.assert(fc.property(envelope, runs, (e, list) => {
+Deno.test("compose: an IncrementalMeshConfigResponse equals one encoded whole", async () => {
+  await fc.assert(fc.property(envelope, runs, (e, list) => {
     const pieces = list.map((run) => encodeResources("mesh-config", ANY, run));
     const whole = incrementalMeshConfigResponseCodec.encode({
       systemVersionInfo: e.version,

@@ -19,9 +19,9 @@ Deno.test("content hash: depends on part boundaries", () => {
   assertEquals(new Set(lists.map((list) => contentHash(list))).size, lists.length);
 });
 
-Deno.test("content hash: is equal only for equal lists", () => {
+Deno.test("content hash: is equal only for equal lists", async () => {
   const list = fc.array(fc.string({ maxLength: 3 }), { maxLength: 3 });
-  fc.assert(
+  await fc.assert(
     fc.property(list, list, (one, other) => {
       assertEquals(contentHash(one), contentHash([...one]));
       if (JSON.stringify(one) !== JSON.stringify(other)) {
@@ -32,12 +32,12 @@ Deno.test("content hash: is equal only for equal lists", () => {
   );
 });
 
-Deno.test("content hash: many strings hash as their bytes do", () => {
+Deno.test("content hash: many strings hash as their bytes do", async () => {
   const text = fc.oneof(
     { arbitrary: fc.string({ unit: "binary-ascii" }), weight: 40 },
     { arbitrary: fc.constantFrom("é", "x".repeat(127), "x".repeat(128)), weight: 1 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(text, { maxLength: 60, size: "max" }), (texts) => {
       const bytes = texts.map((one) => new TextEncoder().encode(one));
       assertEquals(contentHash(texts), contentHash(bytes));
@@ -53,10 +53,10 @@ Deno.test("content hash: covers the last byte of a large part", () => {
   assertNotEquals(contentHash([bytes]), before);
 });
 
-Deno.test("hash inputs: any sequence of lists hashes as its parts do, also while lists are added", () => {
+Deno.test("hash inputs: any sequence of lists hashes as its parts do, also while lists are added", async () => {
   const part = fc.oneof(fc.string({ unit: "binary" }), fc.constantFrom("\ud800", "x".repeat(300)));
   const step = fc.record({ parts: fc.array(part, { maxLength: 3 }), choices: fc.array(fc.nat()) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step), (steps) => {
       const inputs = new HashInputs(steps.length);
       steps.forEach(({ parts, choices }, list) => {

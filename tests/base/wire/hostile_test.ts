@@ -22,11 +22,11 @@ function accepted(name: string, bytes: Uint8Array): boolean {
   }
 }
 
-Deno.test("hostile bytes: random input decodes or throws a WireError", () => {
+Deno.test("hostile bytes: random input decodes or throws a WireError", async () => {
   const type = fc.constantFrom(...messageTypes().map(nameOf));
   let good = 0;
   let bad = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(type, fc.uint8Array({ maxLength: 60 }), (name, bytes) => {
       if (accepted(name, bytes)) good++;
       else bad++;
@@ -39,11 +39,11 @@ Deno.test("hostile bytes: random input decodes or throws a WireError", () => {
   );
 });
 
-Deno.test("hostile bytes: a corrupted message decodes or throws a WireError", () => {
+Deno.test("hostile bytes: a corrupted message decodes or throws a WireError", async () => {
   const changes = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1, maxLength: 4 });
   const message = arbitraryMessage(root.lookupType(DELTA));
   let bad = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(message, changes, (value, list) => {
       const bytes = encode(DELTA, value);
       if (bytes.length === 0) return;

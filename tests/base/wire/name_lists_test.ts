@@ -28,7 +28,7 @@ Deno.test("name lists: longer, shorter, scattered and truncated lists decode as 
   for (const cut of [-1, -5]) assertThrows(() => sharing(known.subarray(0, cut)), WireError);
 });
 
-Deno.test("name lists: any sequence of intact or damaged requests decodes as usual", () => {
+Deno.test("name lists: any sequence of intact or damaged requests decodes as usual", async () => {
   const outcome = (read: typeof decode, bytes: Uint8Array) => {
     try {
       return read(bytes);
@@ -46,7 +46,7 @@ Deno.test("name lists: any sequence of intact or damaged requests decodes as usu
   const cached = withNameCache(decode, "resourceNames");
   const stream = {};
   const sharing = (bytes: Uint8Array) => cached(bytes, stream);
-  fc.assert(
+  await fc.assert(
     fc.property(request, ({ order, more, damage }) => {
       const bytes = encode({ versionInfo: "1", resourceNames: [...more, ...order], typeUrl: "t" });
       if (damage !== null) bytes[damage[0] % bytes.length] = damage[1];

@@ -35,7 +35,7 @@ Deno.test("resources head: reads a full and an empty message", () => {
   });
 });
 
-Deno.test("resources head: agrees with the codec on any input that the codec accepts", () => {
+Deno.test("resources head: agrees with the codec on any input that the codec accepts", async () => {
   const encoded = resourcesCodec.encode(whole);
   const bytes = fc.oneof(
     fc.uint8Array({ maxLength: 40 }),
@@ -49,7 +49,7 @@ Deno.test("resources head: agrees with the codec on any input that the codec acc
     ),
   );
   let taken = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(bytes, (bytes) => {
       let expected;
       try {

@@ -58,8 +58,8 @@ function effectiveOf(reader: ConfigReader): Map<string, Content> {
 
 const show = (content: Content | undefined) => [...content ?? []].sort().join(" ");
 
-Deno.test("load: under random edits, serves current or last good content and consistent deltas", () => {
-  fc.assert(
+Deno.test("load: under random edits, serves current or last good content and consistent deltas", async () => {
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 1, maxLength: 12 }), (steps) => {
       using folder = new TempFolder();
       folder.write("c.yaml", "include: [s/]\nservices: []\n");

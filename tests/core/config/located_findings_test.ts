@@ -11,7 +11,7 @@ function linesOf(bytes: Uint8Array, keys: readonly string[]) {
   return locateFindings(findings, () => bytes).map(({ position }) => position!.line);
 }
 
-Deno.test("located findings: positions do not depend on earlier calls", () => {
+Deno.test("located findings: positions do not depend on earlier calls", async () => {
   const files = ["a: 1\nb: 1\nc: 1\n", "c: 1\n\na: 1\n", "a: [\n"].map(encode);
   const calls = fc.array(fc.tuple(fc.constantFrom(...files), fc.shuffledSubarray(["a", "b", "c"])));
   const property = fc.property(calls, (calls) => {
@@ -19,7 +19,7 @@ Deno.test("located findings: positions do not depend on earlier calls", () => {
       assertEquals(linesOf(bytes, keys), linesOf(bytes.slice(), keys));
     }
   });
-  fc.assert(property, runs(100));
+  await fc.assert(property, runs(100));
 });
 
 Deno.test("located findings: a file is parsed again only for a new path", () => {

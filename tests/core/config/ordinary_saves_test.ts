@@ -71,9 +71,9 @@ function followRemedy(text: string, hint: string): string {
   return `${bom}${written}\n${isBeforeManifest ? "---\n" : ""}${rest}`;
 }
 
-Deno.test("saves: every everyday edit applies, or has a documented refusal whose remedy works", () => {
+Deno.test("saves: every everyday edit applies, or has a documented refusal whose remedy works", async () => {
   const steps = fc.array(fc.tuple(edit, style), { minLength: 4, maxLength: 12 });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (edits) => {
       const start = Object.fromEntries(FILES.map((file) => [file, textOf(START, file)]));
       using instance = new Instance(start);

@@ -194,7 +194,7 @@ Deno.test("partial load: reads only the edited file, unless something is removed
   }
 });
 
-Deno.test("shortcuts: give the results of loads that read everything", () => {
+Deno.test("shortcuts: give the results of loads that read everything", async () => {
   const names = fc.subarray([..."abcd"], { minLength: 1 });
   const step = fc.record({
     file: fc.constantFrom("s/0.yaml", "s/1.yaml", "s/2.yaml"),
@@ -204,7 +204,7 @@ Deno.test("shortcuts: give the results of loads that read everything", () => {
     early: fc.constantFrom("accept", "discard", "none"),
     wait: fc.constantFrom(0, 1000, 6000, 6000),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 8, maxLength: 16 }), (steps) => {
       using site = new Site({ "main.yaml": MAIN, "s/0.yaml": list(item("a0")) });
       const [reader, twin] = [site.reader(), site.reader()];

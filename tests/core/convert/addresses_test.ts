@@ -14,20 +14,20 @@ const ipv4 = fc.tuple(octet, octet, octet, octet).map((octets) => octets.join(".
 const ipv6 = fc.array(fc.nat(0xffff), { minLength: 8, maxLength: 8 })
   .map((groups) => ipaddr.fromByteArray(groups.flatMap((g) => [g >> 8, g & 255])).toString());
 
-Deno.test("addresses: a single address has a range of one", () => {
-  fc.assert(fc.property(fc.oneof(ipv4, ipv6), (address) => {
+Deno.test("addresses: a single address has a range of one", async () => {
+  await fc.assert(fc.property(fc.oneof(ipv4, ipv6), (address) => {
     assert(isAddress(address), address);
     const { first, last } = toRange(address)!;
     assertEquals(first, last);
   }));
 });
 
-Deno.test("addresses: prefix ranges agree with ipaddr.js", () => {
+Deno.test("addresses: prefix ranges agree with ipaddr.js", async () => {
   const pair = fc.oneof(
     fc.tuple(ipv4, fc.nat(32), ipv4, fc.boolean()),
     fc.tuple(ipv6, fc.nat(128), ipv6, fc.boolean()),
   );
-  fc.assert(fc.property(pair, ([base, bits, other, near]) => {
+  await fc.assert(fc.property(pair, ([base, bits, other, near]) => {
     const prefix = `${base}/${bits}`;
     assert(isPrefix(prefix), prefix);
     const range = toRange(prefix)!;

@@ -67,7 +67,7 @@ fullTest("conflicts: checks distinct or identical services in linear time", () =
   });
 });
 
-Deno.test("conflicts: a finder that has seen other lists gives the same result", () => {
+Deno.test("conflicts: a finder that has seen other lists gives the same result", async () => {
   const names = fc.constantFrom("a", "b", "c", "d", "e");
   const hosts = fc.subarray(["x", "X", "y", "z", "v", "w"], { maxLength: 1 });
   const claims = fc.tuple(names, fc.constantFrom("m", "n"), hosts, hosts, fc.nat(3)).map(
@@ -84,5 +84,5 @@ Deno.test("conflicts: a finder that has seen other lists gives the same result",
       assertEquals(finder.find(list), conflicts(list));
     }
   });
-  fc.assert(property, runs(1000));
+  await fc.assert(property, runs(1000));
 });

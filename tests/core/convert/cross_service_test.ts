@@ -65,7 +65,7 @@ Deno.test("cross-service checks: caps the findings per port and counts the rest"
   assert(findings.at(-1)!.finding.message.includes(`and ${999 - FINDINGS_PER_PORT} more`));
 });
 
-Deno.test("cross-service checks: agrees with a pairwise reference check", () => {
+Deno.test("cross-service checks: agrees with a pairwise reference check", async () => {
   const address = fc.constantFrom(
     "10.0.0.1",
     "10.0.0.2",
@@ -82,7 +82,7 @@ Deno.test("cross-service checks: agrees with a pairwise reference check", () => 
     exportTo: fc.constantFrom(["*"], ["."], ["one"], ["two"], ["one", "two"], ["~"]),
     addresses: fc.array(address, { maxLength: 2 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(any, { maxLength: FINDINGS_PER_PORT }), (parts) => {
       const services = parts.map((part, i) => tcp(`s${i}`, part));
       const expected = services.some((a, i) => services.some((b, j) => i < j && clash(a, b)));

@@ -40,11 +40,11 @@ Deno.test("field changes: reports a reordered list as a whole", () => {
   assertEquals(fieldChanges({ e: [a, b] }, { e: more }), [{ path: "e", old: [a, b], new: more }]);
 });
 
-Deno.test("field changes: are empty if and only if the objects are equal", () => {
+Deno.test("field changes: are empty if and only if the objects are equal", async () => {
   const object = fc.dictionary(fc.string(), fc.jsonValue({ maxDepth: 4 })) as fc.Arbitrary<
     JsonObject
   >;
-  fc.assert(fc.property(object, object, (before, after) => {
+  await fc.assert(fc.property(object, object, (before, after) => {
     const [one, two] = [JSON.parse(JSON.stringify(before)), JSON.parse(JSON.stringify(after))];
     assertEquals(fieldChanges(one, structuredClone(one)), []);
     assertEquals(

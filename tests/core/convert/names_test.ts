@@ -36,8 +36,8 @@ Deno.test("names: validates label keys and values", () => {
   }
 });
 
-Deno.test("names: suggestions are valid for any input", () => {
-  fc.assert(fc.property(
+Deno.test("names: suggestions are valid for any input", async () => {
+  await fc.assert(fc.property(
     fc.oneof(fc.string(), fc.string({ unit: "binary" }), fc.string({ minLength: 200 })),
     (text) => {
       const [name, label, value] = [suggestName, suggestLabel, suggestLabelValue].map((f) =>
@@ -56,12 +56,14 @@ Deno.test("names: suggestions are valid for any input", () => {
   assertEquals(suggestLabelValue("v1:canary"), "v1-canary");
 });
 
-Deno.test("names: a valid name is suggested unchanged", () => {
-  fc.assert(fc.property(fc.stringMatching(/^[a-z0-9](?:[-a-z0-9]{0,20}[a-z0-9])?$/), (label) => {
-    assertEquals(suggestLabel(label), label);
-    assertEquals(suggestName(`${label}.${label}`), `${label}.${label}`);
-    assertEquals(suggestLabelValue(label), label);
-  }));
+Deno.test("names: a valid name is suggested unchanged", async () => {
+  await fc.assert(
+    fc.property(fc.stringMatching(/^[a-z0-9](?:[-a-z0-9]{0,20}[a-z0-9])?$/), (label) => {
+      assertEquals(suggestLabel(label), label);
+      assertEquals(suggestName(`${label}.${label}`), `${label}.${label}`);
+      assertEquals(suggestLabelValue(label), label);
+    }),
+  );
 });
 
 Deno.test("names: case folding matches Go's", () => {

@@ -11,11 +11,11 @@ import { runs } from "../../scale.ts";
 import { encodeResource } from "../../../lib/base/wire/encode_resource.ts";
 
 for (const { kind, message } of KINDS) {
-  Deno.test(`render: a rendered ${kind} parses back to the same message`, () => {
+  Deno.test(`render: a rendered ${kind} parses back to the same message`, async () => {
     const type = root.lookupType(message);
     const metadata = { name: "x", namespace: "y", labels: {}, annotations: {} };
     let size = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(arbitraryMessage(type), (random) => {
         const value = encode(message, toJsonSafe(type, random));
         const body = { typeUrl: `type.googleapis.com/${message}`, value };

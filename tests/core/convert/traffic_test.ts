@@ -52,24 +52,26 @@ Deno.test("traffic: the ServiceEntry is the same with and without a split", () =
   assertEquals(convertService(split()).resource, convertService(plain).resource);
 });
 
-Deno.test("traffic: scales weights to 100 when exact and keeps their proportions", () => {
+Deno.test("traffic: scales weights to 100 when exact and keeps their proportions", async () => {
   assertEquals(scaledWeights({ b: 20, a: 80 }), [["a", 80], ["b", 20]]);
   assertEquals(scaledWeights({ a: 1, b: 3 }), [["a", 25], ["b", 75]]);
   assertEquals(scaledWeights({ a: 7, b: 0 }), [["a", 100]]);
   assertEquals(scaledWeights({ a: 1, b: 2 }), [["a", 1], ["b", 2]]);
   const weight = fc.integer({ min: 0, max: 1_000_000 });
-  fc.assert(fc.property(fc.dictionary(fc.stringMatching(/^[a-z]{1,3}$/), weight), (weights) => {
-    const scaled = scaledWeights(weights);
-    const sum = scaled.reduce((total, [, share]) => total + share, 0);
-    for (const [name, share] of scaled) {
-      assert(Number.isInteger(share) && share > 0);
-      for (const [other, otherShare] of scaled) {
-        assertEquals(share * weights[other]!, otherShare * weights[name]!);
+  await fc.assert(
+    fc.property(fc.dictionary(fc.stringMatching(/^[a-z]{1,3}$/), weight), (weights) => {
+      const scaled = scaledWeights(weights);
+      const sum = scaled.reduce((total, [, share]) => total + share, 0);
+      for (const [name, share] of scaled) {
+        assert(Number.isInteger(share) && share > 0);
+        for (const [other, otherShare] of scaled) {
+          assertEquals(share * weights[other]!, otherShare * weights[name]!);
+        }
       }
-    }
-    const total = Object.values(weights).reduce((a, b) => a + b, 0);
-    assert(sum === 100 || sum === total);
-  }));
+      const total = Object.values(weights).reduce((a, b) => a + b, 0);
+      assert(sum === 100 || sum === total);
+    }),
+  );
 });
 
 Deno.test("traffic: warns about weights that cannot be scaled to 100", () => {

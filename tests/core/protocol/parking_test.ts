@@ -93,8 +93,8 @@ function refuse(parking: Parking, proposal: Proposal): void {
 
 for (const start of [undefined, {}]) {
   const from = start === undefined ? "unknown initial state" : "empty initial state";
-  Deno.test(`parking: proposals match the reference implementation, ${from}`, () => {
-    fc.assert(
+  Deno.test(`parking: proposals match the reference implementation, ${from}`, async () => {
+    await fc.assert(
       fc.property(fc.array(contents, { maxLength: 30, size: "max" }), poison, (targets, bad) => {
         const parking = new Parking();
         const reference = new ReferenceParking(start);

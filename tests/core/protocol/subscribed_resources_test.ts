@@ -14,7 +14,7 @@ function plain(collection: Collection): Contents {
   return Object.fromEntries([...collection].map(({ name, version }) => [name, version]));
 }
 
-Deno.test("subscribed resources: selects the subscribed names after any sequence of changes", () => {
+Deno.test("subscribed resources: selects the subscribed names after any sequence of changes", async () => {
   const contents = fc.dictionary(fc.constantFrom(...NAMES), fc.constantFrom("1", "2"), {
     noNullPrototype: true,
   });
@@ -24,33 +24,35 @@ Deno.test("subscribed resources: selects the subscribed names after any sequence
     fc.record({ replace: fc.subarray([...NAMES, "*"]) }),
     fc.record({ select: contents }),
   );
-  fc.assert(fc.property(fc.array(step, { maxLength: 40, size: "max" }), contents, (steps, last) => {
-    const subscription = createSubscription();
-    let [wildcard, explicit] = [false, false];
-    let wanted = new Set<string>();
-    for (const step of steps) {
-      if ("add" in step) {
-        subscription.add(step.add);
-        explicit = true;
-        if (step.add === "*") wildcard = true;
-        else wanted.add(step.add);
-      } else if ("remove" in step) {
-        subscription.remove(step.remove);
-        if (step.remove === "*") wildcard = false;
-        else wanted.delete(step.remove);
-      } else if ("replace" in step) {
-        subscription.replace(step.replace);
-        explicit ||= step.replace.length > 0;
-        wildcard = step.replace.includes("*") || (step.replace.length === 0 && !explicit);
-        wanted = new Set(step.replace.filter((name) => name !== "*"));
-      } else {
-        subscription.select(collectionOf(step.select));
+  await fc.assert(
+    fc.property(fc.array(step, { maxLength: 40, size: "max" }), contents, (steps, last) => {
+      const subscription = createSubscription();
+      let [wildcard, explicit] = [false, false];
+      let wanted = new Set<string>();
+      for (const step of steps) {
+        if ("add" in step) {
+          subscription.add(step.add);
+          explicit = true;
+          if (step.add === "*") wildcard = true;
+          else wanted.add(step.add);
+        } else if ("remove" in step) {
+          subscription.remove(step.remove);
+          if (step.remove === "*") wildcard = false;
+          else wanted.delete(step.remove);
+        } else if ("replace" in step) {
+          subscription.replace(step.replace);
+          explicit ||= step.replace.length > 0;
+          wildcard = step.replace.includes("*") || (step.replace.length === 0 && !explicit);
+          wanted = new Set(step.replace.filter((name) => name !== "*"));
+        } else {
+          subscription.select(collectionOf(step.select));
+        }
       }
-    }
-    const expected = Object.entries(last).filter(([name]) => wildcard || wanted.has(name));
-    assertEquals(plain(subscription.select(collectionOf(last))), Object.fromEntries(expected));
-    assertEquals(subscription.characters, wanted.size);
-  }));
+      const expected = Object.entries(last).filter(([name]) => wildcard || wanted.has(name));
+      assertEquals(plain(subscription.select(collectionOf(last))), Object.fromEntries(expected));
+      assertEquals(subscription.characters, wanted.size);
+    }),
+  );
 });
 
 Deno.test("subscribed resources: returns the same object for an unchanged selection", () => {

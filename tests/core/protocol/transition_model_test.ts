@@ -2,7 +2,7 @@
  * Checks that the schedules in `transition_schedules.ts`, which `model_test.ts` runs, detect
  * injected faults.
  */
-import { assert } from "@std/assert";
+import { assert, assertRejects } from "@std/assert";
 import fc from "../../fast_check.ts";
 import { XDS_TYPES, xdsTypeByUrl } from "../../../lib/base/model/xds_type.ts";
 import { xdsResolverOf } from "./fixtures.ts";
@@ -29,9 +29,9 @@ const HARMLESS: Readonly<Partial<Record<ClientName, readonly string[]>>> = {
 for (const name of Object.keys(CLIENTS) as ClientName[]) {
   for (const [fault, change] of Object.entries(FAULTS)) {
     if (HARMLESS[name]?.includes(fault)) continue;
-    Deno.test(`transitions, ${name}: schedules detect an engine ${fault}`, () => {
-      const { failed } = fc.check(transitionsHold(name, "none", change), { numRuns: 1000 });
-      assert(failed, "no schedule detected the fault");
+    Deno.test(`transitions, ${name}: schedules detect an engine ${fault}`, async () => {
+      const run = fc.assert(transitionsHold(name, "none", change), { numRuns: 1000 });
+      await assertRejects(() => run, Error, "Property failed", "no schedule detected the fault");
     });
   }
 }

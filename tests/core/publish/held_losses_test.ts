@@ -162,7 +162,7 @@ for (const [name, create] of Object.entries(ROUTES)) {
     assertEquals(reach(route.served()), reach(relabelled(8)));
   });
 
-  Deno.test(`holds: ${name} serves none of the held losses, whatever else changes`, () => {
+  Deno.test(`holds: ${name} serves none of the held losses, whatever else changes`, async () => {
     const edits = fc.array(edit, { minLength: 1, maxLength: 3 });
     const property = fc.property(tangle, edits, fc.boolean(), (first, edits, confirms) => {
       const route = start(plus(fleet(), first));
@@ -181,6 +181,6 @@ for (const [name, create] of Object.entries(ROUTES)) {
       assertEquals(route.offer(wanted), undefined);
       assertEquals(reach(route.served()), reach(wanted));
     });
-    fc.assert(property, runs(120));
+    await fc.assert(property, runs(120));
   });
 }

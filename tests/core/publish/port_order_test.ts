@@ -273,7 +273,7 @@ Deno.test("port order: the order in which sources arrive during a warm-up does n
   }
 });
 
-Deno.test("port order: no sequence of edits takes the port from a service that stays", () => {
+Deno.test("port order: no sequence of edits takes the port from a service that stays", async () => {
   const name = fc.stringMatching(/^[a-z]{2}$/);
   const edit = fc.record({
     kind: fc.constantFrom("add", "remove", "rename", "rehost", "both", "endpoint", "restart"),
@@ -310,5 +310,5 @@ Deno.test("port order: no sequence of edits takes the port from a service that s
       });
     }
   });
-  fc.assert(property, runs(600));
+  await fc.assert(property, runs(600));
 });

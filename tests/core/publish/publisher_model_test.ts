@@ -135,7 +135,7 @@ class World {
 
 Deno.test("publisher: publishes and saves, or holds, the newest load under any schedule", async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { maxLength: 40 }), async (steps) => {
+    fc.property(fc.array(step, { maxLength: 40 }), async (steps) => {
       const world = new World();
       world.store.manual = true;
       await world.start();

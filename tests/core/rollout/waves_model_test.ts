@@ -15,7 +15,7 @@ const step = fc.tuple(
 Deno.test("waves: no schedule of edits, reconnects and restarts passes a NACK or stalls", async () => {
   const steps = fc.array(step, { maxLength: 25, size: "max" });
   await fc.assert(
-    fc.asyncProperty(fc.boolean(), steps, async (rollback, all) => {
+    fc.property(fc.boolean(), steps, async (rollback, all) => {
       await using site = await Site.start(rollback ? { rollback: "auto" } : {});
       const strict = Object.assign(site.sink("2c"), { strict: true });
       const entries: Record<string, string> = { a: "1" };

@@ -32,7 +32,7 @@ function lostServices(before: Snapshot, after: Snapshot): string[] {
   }).map(({ name }) => name);
 }
 
-Deno.test("losses: equal a full comparison, for any order of any two snapshots", () => {
+Deno.test("losses: equal a full comparison, for any order of any two snapshots", async () => {
   const property = fc.property(histories, fc.array(fc.nat(), { minLength: 9 }), (all, picks) => {
     all.forEach((after, index) => {
       const any = all[picks[index % picks.length]! % all.length]!;
@@ -42,7 +42,7 @@ Deno.test("losses: equal a full comparison, for any order of any two snapshots",
       }
     });
   });
-  fc.assert(property, runs(400));
+  await fc.assert(property, runs(400));
 });
 
 /** Service `N` selects the entry `N`. */

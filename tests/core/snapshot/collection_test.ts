@@ -68,8 +68,8 @@ function pairs(resources: Iterable<Resource>): string[][] {
   return [...resources].map((r) => [r.name, r.version]);
 }
 
-Deno.test("collection: version, order and pieces depend only on the content", () => {
-  fc.assert(
+Deno.test("collection: version, order and pieces depend only on the content", async () => {
+  await fc.assert(
     fc.property(start, fc.array(patch, { maxLength: 6 }), (first, patches) => {
       const model = new Map(first.map((r) => [r.name, r]));
       let collection = Collection.of(ANY, first);
@@ -89,8 +89,8 @@ Deno.test("collection: version, order and pieces depend only on the content", ()
   );
 });
 
-Deno.test("collection: get finds exactly the resources that are present", () => {
-  fc.assert(
+Deno.test("collection: get finds exactly the resources that are present", async () => {
+  await fc.assert(
     fc.property(start, patch, name, (first, p, other) => {
       const model = new Map(first.map((r) => [r.name, r]));
       apply(model, p);
@@ -102,8 +102,8 @@ Deno.test("collection: get finds exactly the resources that are present", () => 
   );
 });
 
-Deno.test("collection: a diff is minimal and turns the old content into the new", () => {
-  fc.assert(
+Deno.test("collection: a diff is minimal and turns the old content into the new", async () => {
+  await fc.assert(
     fc.property(start, patch, patch, (first, one, other) => {
       const from = Collection.of(ANY, first).patch(one.changed, one.removed);
       const to = Collection.of(ANY, first).patch(other.changed, other.removed);
@@ -118,8 +118,8 @@ Deno.test("collection: a diff is minimal and turns the old content into the new"
   );
 });
 
-Deno.test("collection: the pieces of a diff are its changed resources, in order", () => {
-  fc.assert(
+Deno.test("collection: the pieces of a diff are its changed resources, in order", async () => {
+  await fc.assert(
     fc.property(start, patch, (first, p) => {
       const from = Collection.of(ANY, first);
       const diff = from.patch(p.changed, p.removed).diff(from);
@@ -267,17 +267,17 @@ Deno.test("collection: pieces contain every resource in name order", () => {
   );
 });
 
-Deno.test("collection: a diff distinguishes added from changed names", () => {
-  fc.assert(fc.property(start, patch, (first, { changed, removed }) => {
+Deno.test("collection: a diff distinguishes added from changed names", async () => {
+  await fc.assert(fc.property(start, patch, (first, { changed, removed }) => {
     const before = Collection.of(ANY, first);
     const diff = before.patch(changed, removed).diff(before);
     return diff.changed.every(({ name }) => diff.adds(name) === (before.get(name) === undefined));
   }));
 });
 
-Deno.test("collection: picking names equals building from them, with and without its index", () => {
+Deno.test("collection: picking names equals building from them, with and without its index", async () => {
   const picks = fc.array(fc.array(name, { maxLength: 50, size: "max" }), { maxLength: 6 });
-  fc.assert(
+  await fc.assert(
     fc.property(start, picks, (resources, picks) => {
       const all = Collection.of(ANY, resources);
       for (const names of picks.map((list) => new Set(list))) {
@@ -293,11 +293,11 @@ Deno.test("collection: picking names equals building from them, with and without
   );
 });
 
-Deno.test("collection: overlapping picks and their patches have the versions of built ones", () => {
+Deno.test("collection: overlapping picks and their patches have the versions of built ones", async () => {
   const subset = fc.record({ step: fc.integer({ min: 2, max: 5 }), offset: fc.nat(4), patch });
   const subsets = fc.array(subset, { minLength: 2, maxLength: 4 });
   const wire = (one: Collection) => [one.version, hex(one.pieces("sotw"))];
-  fc.assert(
+  await fc.assert(
     fc.property(patch, subsets, ({ changed: unusual }, subsets) => {
       const all = Collection.of(ANY, [...many(900), ...unusual]);
       for (const { step, offset, patch: { changed, removed } } of subsets) {

@@ -117,7 +117,7 @@ Deno.test("file store: loses nothing in a sequence of kills and power losses", a
     choices: fc.array(fc.nat(1000), { maxLength: 20 }),
   });
   await fc.assert(
-    fc.asyncProperty(fc.array(processRun, { minLength: 1, maxLength: 5 }), async (processRuns) => {
+    fc.property(fc.array(processRun, { minLength: 1, maxLength: 5 }), async (processRuns) => {
       let files = new SimulatedDisk();
       const progress = { saved: -1, begun: -1 };
       for (const { crashAt: at, saves, power, choices } of processRuns) {

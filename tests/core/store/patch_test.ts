@@ -99,7 +99,7 @@ Deno.test("patches: either base restores the snapshot after any sequence of chan
       Array.from(all, ({ name, version, bytes }) => [name, version, bytes[0], bytes.length]),
     ]);
   const states = fc.array(fc.tuple(texts, texts, texts), { minLength: 3, maxLength: 6 });
-  const property = fc.asyncProperty(states, fc.nat(1), async (states, lost) => {
+  const property = fc.property(states, fc.nat(1), async (states, lost) => {
     const snapshots = states.map(([entries, manifests, origins], at) =>
       makeSnapshot({
         ...patchable({ ...entries, "a/at": `${at}` }),

@@ -40,8 +40,8 @@ const change = fc.record({
 });
 
 for (const kind of ["envoy", "grpc"] as const) {
-  Deno.test(`${kind} view: equals a fresh build after builds abandoned at any step`, () => {
-    fc.assert(
+  Deno.test(`${kind} view: equals a fresh build after builds abandoned at any step`, async () => {
+    await fc.assert(
       fc.property(fc.array(change, { minLength: 2, maxLength: 3 }), (changes) => {
         const builder = VIEW_BUILDERS[kind]();
         let services = sortedMapOf<ServedService>();

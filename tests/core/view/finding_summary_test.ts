@@ -3,7 +3,7 @@ import { findingSummarizer } from "../../../lib/core/view/finding_summary.ts";
 import fc from "../../fast_check.ts";
 import { runs } from "../../scale.ts";
 
-Deno.test("finding summary: lists the first distinct findings, whatever came before", () => {
+Deno.test("finding summary: lists the first distinct findings, whatever came before", async () => {
   const text = fc.constantFrom("a", "b");
   const finding = fc.record({ key: text, rule: text, message: text }, { noNullPrototype: true });
   const property = fc.property(fc.array(fc.array(finding, { maxLength: 5 })), (lists) => {
@@ -15,5 +15,5 @@ Deno.test("finding summary: lists the first distinct findings, whatever came bef
       assertStrictEquals(summarize(structuredClone(all)), summary);
     }
   });
-  fc.assert(property, runs(500));
+  await fc.assert(property, runs(500));
 });

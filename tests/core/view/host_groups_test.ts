@@ -241,7 +241,7 @@ const SIDECARS: readonly NonNullable<Objects["Sidecar"]>[] = [
 ];
 const CLIENT = { namespace: "s", labels: {} };
 
-Deno.test("host groups: calls go where they would with an entry for each host", () => {
+Deno.test("host groups: calls go where they would with an entry for each host", async () => {
   const property = fc.property(worlds, fc.constantFrom(...SIDECARS), (world, Sidecar) => {
     const apart = Object.entries(world.ServiceEntry).flatMap(([key, entry]) =>
       entry.hosts!.map((host) => [`${key}-${host}`, { ...entry, hosts: [host] }])
@@ -256,10 +256,10 @@ Deno.test("host groups: calls go where they would with an entry for each host", 
       assertEquals(reached(view, target), reached(wanted, target), target);
     }
   });
-  fc.assert(property, runs(150));
+  await fc.assert(property, runs(150));
 });
 
-Deno.test("host groups: an updated view equals a rebuilt one", () => {
+Deno.test("host groups: an updated view equals a rebuilt one", async () => {
   const changes = fc.array(
     fc.tuple(
       worlds,
@@ -296,7 +296,7 @@ Deno.test("host groups: an updated view equals a rebuilt one", () => {
       }
     }
   });
-  fc.assert(property, runs(40));
+  await fc.assert(property, runs(40));
 });
 
 function versionsOf({ collections }: XdsView): string[] {

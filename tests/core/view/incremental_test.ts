@@ -13,7 +13,7 @@ import { runs } from "../../scale.ts";
 import { anEntry, type Objects, scopeOf, snapshotOf, SUBSETS, to } from "./istio_objects.ts";
 import { clients, histories } from "./random_objects.ts";
 
-Deno.test("incremental: an updated catalogue equals a rebuilt one", () => {
+Deno.test("incremental: an updated catalogue equals a rebuilt one", async () => {
   const property = fc.property(histories, fc.option(clients, { freq: 2 }), (history, client) => {
     const scope = scopeOf(history.at(-1)!, client ?? undefined);
     const catalogues = new CatalogueBuilder(scope);
@@ -22,10 +22,10 @@ Deno.test("incremental: an updated catalogue equals a rebuilt one", () => {
       assertEquals([...catalogues.build(snapshot).services], [...fresh.services]);
     }
   });
-  fc.assert(property, runs(400));
+  await fc.assert(property, runs(400));
 });
 
-Deno.test("incremental: updated Envoy, gRPC and Dubbo views equal rebuilt ones", () => {
+Deno.test("incremental: updated Envoy, gRPC and Dubbo views equal rebuilt ones", async () => {
   const summary = ({ collections, findings }: XdsView) => [
     Array.from(collections.values(), ({ version }) => version),
     findings.map((one) => JSON.stringify(one)).sort(),
@@ -38,10 +38,10 @@ Deno.test("incremental: updated Envoy, gRPC and Dubbo views equal rebuilt ones",
       assertEquals(summary(views.at(-1)!), summary(fresh));
     }
   });
-  fc.assert(property, runs(100));
+  await fc.assert(property, runs(100));
 });
 
-Deno.test("incremental: a selector has the entries of its namespace with all its labels", () => {
+Deno.test("incremental: a selector has the entries of its namespace with all its labels", async () => {
   const property = fc.property(histories, (history) => {
     const catalogues = new CatalogueBuilder();
     for (const snapshot of history) {
@@ -58,10 +58,10 @@ Deno.test("incremental: a selector has the entries of its namespace with all its
       }
     }
   });
-  fc.assert(property, runs(200));
+  await fc.assert(property, runs(200));
 });
 
-Deno.test("incremental: updated scopes equal rebuilt ones", () => {
+Deno.test("incremental: updated scopes equal rebuilt ones", async () => {
   const someClients = fc.array(clients, { minLength: 6, maxLength: 6 });
   const property = fc.property(histories, someClients, fc.nat(2), (history, clients, skipped) => {
     const scopes = new SidecarScopes();
@@ -73,7 +73,7 @@ Deno.test("incremental: updated scopes equal rebuilt ones", () => {
       }
     });
   });
-  fc.assert(property, runs(200));
+  await fc.assert(property, runs(200));
 });
 
 const SERVICES = 150;

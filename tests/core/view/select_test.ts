@@ -206,7 +206,7 @@ Deno.test("select: caches a few recent views per selector and drops unused selec
   assertStrictEquals(views.of(select(["pay"]), snapshot), kept);
 });
 
-Deno.test("select: a patched view equals a fresh one after random changes", () => {
+Deno.test("select: a patched view equals a fresh one after random changes", async () => {
   const labels = fc.constantFrom<Labels>({}, { team: "x" }, { team: "y" }, { team: "x", t: "1" });
   const name = fc.constantFrom("shop/a", "shop/b", "shop-eu/c", "pay/d", "pay/e", "x/f");
   const world = fc.dictionary(
@@ -217,7 +217,7 @@ Deno.test("select: a patched view equals a fresh one after random changes", () =
     namespaces: fc.subarray(["shop", "shop*", "pay", "nowhere"]),
     labels: fc.constantFrom<Labels>({}, { team: "x" }),
   });
-  fc.assert(fc.property(selects, fc.array(world, { maxLength: 8 }), (wanted, worlds) => {
+  await fc.assert(fc.property(selects, fc.array(world, { maxLength: 8 }), (wanted, worlds) => {
     const views = new SnapshotViews();
     let snapshot = emptySnapshot(SETTINGS);
     for (const one of worlds) {

@@ -25,10 +25,11 @@ const FIXED = [
   { ports: PORTS.slice(1, 3), machines: 2, perMachine: 2, isInFile: true },
 ];
 
-export function generateServices(s, seed, count) {
+export async function generateServices(s, seed, count) {
   const world = { services: [], instances: [], intended: [] };
   for (
-    const [index, layout] of [...FIXED, ...fc.sample(layouts, { seed, numRuns: count })].entries()
+    const [index, layout] of [...FIXED, ...await fc.sample(layouts, { seed, numRuns: count })]
+      .entries()
   ) {
     const name = `s${index}x`;
     const places = Array.from({ length: layout.machines * layout.perMachine }, (_, at) => ({

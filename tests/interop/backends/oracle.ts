@@ -12,7 +12,7 @@ import { generateServices } from "./generate.ts";
 const ANY_ADDRESS = "198.51.100.1";
 
 export async function compareWithIstiod(s, { istiod, consul }) {
-  const { services, instances, intended } = generateServices(s, SEED, scaled(30, 10));
+  const { services, instances, intended } = await generateServices(s, SEED, scaled(30, 10));
   await consul.registerAll(instances);
   const registry = { consul: consul.url, services: ["s*x"], host: s.host("{service}") };
   const defaults = { namespace: s.name, exportTo: ["."], addresses: "auto" };

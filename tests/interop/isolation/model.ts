@@ -39,7 +39,7 @@ export async function runModel(route, seed, steps) {
 
   // Two faults are there from the start, so that a short run also combines them.
   const opening = [{}, { name: "checked", fault: "typo" }, { name: "a", fault: "contested" }];
-  const actions = [...opening, ...fc.sample(ACTION, { seed, numRuns: steps })];
+  const actions = [...opening, ...await fc.sample(ACTION, { seed, numRuns: steps })];
   for (const [at, { name, remove, health, bulk, restart, ...fields }] of actions.entries()) {
     // A loss during a hold joins the hold, which the table of faults covers.
     if (remove && hasBulk) wanted.delete(remove);

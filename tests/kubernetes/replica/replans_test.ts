@@ -181,8 +181,8 @@ function describe({ plan, workloads, tolerated }) {
   };
 }
 
-Deno.test("replans: a site that is not woken would make the same plan", () => {
-  fc.assert(
+Deno.test("replans: a site that is not woken would make the same plan", async () => {
+  await fc.assert(
     fc.property(fc.boolean(), fc.array(event, { minLength: 10 }), (merges, events) => {
       using cluster = new IndexedCluster();
       const sites = ["a", "b", "c"].map((owner) => new Site(cluster, owner, {}, merges));

@@ -209,14 +209,14 @@ Deno.test("enrolment: limits the rate of each client, and the size of a message"
   await assertRejects(() => readLine(new PassThrough().end("123"), 5), Error, "closed");
 });
 
-Deno.test("enrolment fuzz: a damaged token parses or is refused without being quoted", () => {
+Deno.test("enrolment fuzz: a damaged token parses or is refused without being quoted", async () => {
   const token = { address: "[::1]:9901", source, ca: sha256(""), secret };
   const text = formatToken(token);
   assertEquals(parseToken(`${text}\r\n`), token);
   const { message } = assertThrows(() => parseToken(text.slice(0, -1)), EnrolError);
   const inner = mutations(Buffer.from(JSON.stringify(token)))
     .map((bytes) => `pinnace1.${bytes.toString("base64url")}`);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(inner, mutations(Buffer.from(text)).map(String)), (damaged) => {
       try {
         assertMatch(parseToken(damaged).source, /^[\w:/.-]+$/);
@@ -243,7 +243,7 @@ Deno.test("enrolment fuzz: a damaged request is refused or changes nothing", asy
   });
   const lines = fc.oneof(fc.json(), mutations(Buffer.from(JSON.stringify(request))).map(String));
   await fc.assert(
-    fc.asyncProperty(lines, async (line) => {
+    fc.property(lines, async (line) => {
       assertMatch((await service.answer(line, "192.0.2.1")).type, /refused|issued/);
     }),
     runs(3000),
@@ -252,7 +252,7 @@ Deno.test("enrolment fuzz: a damaged request is refused or changes nothing", asy
   const der = Buffer.from(request.csr, "base64");
   const key = await requestedKey(der);
   await fc.assert(
-    fc.asyncProperty(mutations(der), async (damaged) => {
+    fc.property(mutations(der), async (damaged) => {
       assertEquals(await requestedKey(damaged) ?? key, key);
     }),
     runs(3000),

@@ -15,8 +15,8 @@ const step = fc.record({
   unusable: fc.subarray([2, 5], { maxLength: 1 }),
 });
 
-Deno.test("ports are stable, within the limits, and never reused during their quarantine", () => {
-  fc.assert(fc.property(fc.array(step, { minLength: 30, maxLength: 60 }), (steps) => {
+Deno.test("ports are stable, within the limits, and never reused during their quarantine", async () => {
+  await fc.assert(fc.property(fc.array(step, { minLength: 30, maxLength: 60 }), (steps) => {
     let leases: PortLease[] = [];
     let now = 0;
     const lastUse = new Map<number, { backend: string; at: number }>();
@@ -96,9 +96,9 @@ Deno.test("retired ports go early only when none is free, oldest first", () => {
   assertEquals(ports[2], ports[0]);
 });
 
-Deno.test("a port that goes early has had no other site or role for a whole quarantine", () => {
+Deno.test("a port that goes early has had no other site or role for a whole quarantine", async () => {
   const steps = fc.array(fc.tuple(step, fc.subarray([..."abcd"]), fc.boolean()), { minLength: 40 });
-  fc.assert(fc.property(steps, (steps) => {
+  await fc.assert(fc.property(steps, (steps) => {
     let leases: PortLease[] = [];
     let now = 0;
     const history: (PortLease & { at: number })[] = [];

@@ -18,8 +18,8 @@ const range = fc.oneof(
     .map(([a, b, length]) => `2001:db8:1:${a}::${b}/${length}`),
 );
 
-Deno.test("holders: a range finds exactly the narrow ranges that overlap it, by keys that it reads", () => {
-  fc.assert(
+Deno.test("holders: a range finds exactly the narrow ranges that overlap it, by keys that it reads", async () => {
+  await fc.assert(
     fc.property(fc.uniqueArray(range, { maxLength: 30 }), range, (held, text) => {
       const asked = parseRange(text)!;
       const holders = new Holders();

@@ -114,7 +114,7 @@ Deno.test("decideHost: a tunnelled owner resolves by DNS only if that drops no t
   );
 });
 
-Deno.test("decideHost: gives each host to one site, in any order of offers, and is stable", () => {
+Deno.test("decideHost: gives each host to one site, in any order of offers, and is stable", async () => {
   const definitions = [OLD, NEW, definition({ hosts: ["h", "i"] }), definition({ hosts: ["i"] })];
   const drawn = fc.record({
     site: fc.constantFrom(..."abcd"),
@@ -146,7 +146,7 @@ Deno.test("decideHost: gives each host to one site, in any order of offers, and 
       assertEquals(entryOf(verdict)?.definition ?? one.wanted[0], one.wanted[0]);
     }
   });
-  fc.assert(property, runs(10_000));
+  await fc.assert(property, runs(10_000));
 });
 
 Deno.test("decideHost: members join the one of two equal entries that will keep them", () => {

@@ -20,9 +20,9 @@ Deno.test("absences: a site is absent after the limit, unless most left with it"
   assertEquals(absences([0, 20, 40, 60, 60, UP], 70), ["012", "34"]);
 });
 
-Deno.test("absences: agree with the definition, in any order of sites", () => {
+Deno.test("absences: agree with the definition, in any order of sites", async () => {
   const time = fc.option(fc.nat(50), { nil: UP });
-  fc.assert(fc.property(fc.array(time, { maxLength: 10 }), (times) => {
+  await fc.assert(fc.property(fc.array(time, { maxLength: 10 }), (times) => {
     const expected = ["", ""];
     for (const [index, at] of times.entries()) {
       if (at === UP || 50 - at < AFTER) continue;
@@ -34,9 +34,9 @@ Deno.test("absences: agree with the definition, in any order of sites", () => {
   }));
 });
 
-Deno.test("withdrawal: leaves exactly the present sites, or all if none is present", () => {
+Deno.test("withdrawal: leaves exactly the present sites, or all if none is present", async () => {
   const sites = fc.subarray([..."abcd"]).map((names) => new Set(names));
-  fc.assert(fc.property(sites, sites, (serving, absent) => {
+  await fc.assert(fc.property(sites, sites, (serving, absent) => {
     const present = serving.difference(absent);
     const offers = [...serving].map((site) => {
       return { site, endpoints: "healthy", presence: absent.has(site) ? "absent" : "connected" };

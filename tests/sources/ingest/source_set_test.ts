@@ -88,7 +88,7 @@ Deno.test("source set: does not retain the buffer of a push", () => {
   }
 });
 
-Deno.test("source set: matches a plain map after any sequence of pushes", () => {
+Deno.test("source set: matches a plain map after any sequence of pushes", async () => {
   const names = fc.integer({ min: 0, max: 300 }).map((i) => `a/${i}`);
   const texts = fc.integer({ min: 0, max: 3 }).map(String);
   const step = fc.record({
@@ -96,7 +96,7 @@ Deno.test("source set: matches a plain map after any sequence of pushes", () => 
     entries: fc.uniqueArray(fc.tuple(names, texts, texts), { selector: ([n]) => n, maxLength: 90 }),
     removed: fc.array(names, { maxLength: 60 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 12 }), (steps) => {
       let set = emptySet();
       let plain = new Map<string, string>();
@@ -120,11 +120,11 @@ Deno.test("source set: matches a plain map after any sequence of pushes", () => 
   );
 });
 
-Deno.test("upstream versions: changesSince matches a full comparison", () => {
+Deno.test("upstream versions: changesSince matches a full comparison", async () => {
   const edits = fc.array(fc.tuple(fc.nat(400).map(String), fc.option(fc.nat(2).map(String))), {
     maxLength: 120,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(edits, edits, fc.boolean(), (first, second, same) => {
       const apply = (map: UpstreamVersions, list: typeof first) =>
         list.reduce((m, [k, v]) => v === null ? m.patch([], [k]) : m.patch([[k, v]], []), map);

@@ -68,8 +68,8 @@ const step = fc.record({
 });
 
 for (const merge of ["refuse", "endpoints"] satisfies MergeMode[]) {
-  Deno.test(`origins: a restart in any order preserves ownership (${merge})`, () => {
-    fc.assert(
+  Deno.test(`origins: a restart in any order preserves ownership (${merge})`, async () => {
+    await fc.assert(
       fc.property(
         fc.array(step, { maxLength: 20 }),
         fc.shuffledSubarray(PARTS.slice(1), {

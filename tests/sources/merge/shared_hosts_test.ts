@@ -116,14 +116,14 @@ Deno.test("shared host: reports equal addresses if they are private and on one n
   assertEquals(rulesOf(twice("203.0.113.1", "")), []);
 });
 
-Deno.test("same name: after any changes, a site is either served or told", () => {
+Deno.test("same name: after any changes, a site is either served or told", async () => {
   const step = fc.record({
     site: fc.constantFrom(..."abcd"),
     name: fc.constantFrom("n/pos", "n/pos", "n/other", undefined),
     spec: fc.constantFrom({}, {}, OTHER_PORT, { hosts: ["h", "i"] }, { hosts: ["i"] }),
     subset: fc.constantFrom("v1", "v2"),
   });
-  fc.assert(fc.property(fc.array(step, { minLength: 20, maxLength: 30 }), (steps) => {
+  await fc.assert(fc.property(fc.array(step, { minLength: 20, maxLength: 30 }), (steps) => {
     const union = unionOf({});
     const origins = new Origins(union);
     const present = new Set();

@@ -126,8 +126,8 @@ class World {
 
 const sorted = (map: ReadonlyMap<string, Served>) => [...map].sort(([a], [b]) => (a < b ? -1 : 1));
 
-Deno.test("union: matches the model after any sequence of changes", () => {
-  fc.assert(
+Deno.test("union: matches the model after any sequence of changes", async () => {
+  await fc.assert(
     fc.property(mode, fc.oneof(fc.array(step, { maxLength: 25 }), limitedSteps), (merge, steps) => {
       const world = new World(merge);
       for (const one of steps) {
@@ -142,9 +142,9 @@ Deno.test("union: matches the model after any sequence of changes", () => {
   );
 });
 
-Deno.test("union: the result does not depend on when it is read", () => {
+Deno.test("union: the result does not depend on when it is read", async () => {
   const reads = fc.array(fc.boolean(), { maxLength: 25 });
-  fc.assert(
+  await fc.assert(
     fc.property(mode, fc.array(step, { maxLength: 25 }), reads, (merge, steps, reads) => {
       const world = new World(merge);
       steps.forEach((one, at) => {
@@ -157,8 +157,8 @@ Deno.test("union: the result does not depend on when it is read", () => {
   );
 });
 
-Deno.test("union: an unchanged entry stays served unless a local entry overrides it", () => {
-  fc.assert(
+Deno.test("union: an unchanged entry stays served unless a local entry overrides it", async () => {
+  await fc.assert(
     fc.property(mode, fc.array(step, { maxLength: 25 }), (merge, steps) => {
       const world = new World(merge);
       for (const one of steps) {
@@ -180,8 +180,8 @@ Deno.test("union: an unchanged entry stays served unless a local entry overrides
   );
 });
 
-Deno.test("union: serves each host from one source and reports every omitted entry", () => {
-  fc.assert(
+Deno.test("union: serves each host from one source and reports every omitted entry", async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 25 }), (steps) => {
       const world = new World("refuse");
       for (const one of steps) {
@@ -209,10 +209,10 @@ Deno.test("union: serves each host from one source and reports every omitted ent
   );
 });
 
-Deno.test("union: serves the same entries after a restart", () => {
+Deno.test("union: serves the same entries after a restart", async () => {
   const ownAddress = (list: readonly Entry[], part: string) =>
     list.map((one) => ({ ...one, addresses: [`10.1.0.${1 + PARTS.indexOf(part)}`] }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 25 }), fc.shuffledSubarray(PARTS, { minLength: 4 }), (
       steps,
       order,

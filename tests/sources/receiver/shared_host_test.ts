@@ -13,7 +13,7 @@ const BACK_ENDS = {
   replica: (time) => new Replica(time, "withdraw", memoryCluster()),
 };
 
-const SERVICE = { name: "pos", host: "pos", port: 80, endpoints: [1], rule: 0 };
+const SERVICE = { name: "pos", namespace: "first", host: "pos", port: 80, endpoints: [1], rule: 0 };
 
 const objectsWith = (site, fields = {}) =>
   objectsOf(site, { ...SERVICE, ...fields }, { namespace: "shop", ports: 1 });

@@ -9,7 +9,7 @@ import type { ObjectIndex } from "../../sink/live/object_index.ts";
 import { isGone, type LiveObject, ownerLabel, VERSION_KEY } from "../../sink/live/objects.ts";
 import { isCopyOf, type Write } from "../../sink/plan/plan.ts";
 
-export interface Takeover {
+export interface PolicyTakeover {
   /** Absent if the cluster has the version that it should have for now. */
   readonly write: Write | undefined;
   /** The policy of the same site that keeps this one closed, if any. */
@@ -35,7 +35,7 @@ export function planTakeovers(
   policies: readonly Policy[],
   unserved: readonly Policy[],
   objects: ObjectIndex,
-): Map<Policy, Takeover> {
+): Map<Policy, PolicyTakeover> {
   const denials = findDenials(policies, unserved);
   return new Map(policies.map((policy) => {
     const denial = denials.get(policy);

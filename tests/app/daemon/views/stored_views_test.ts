@@ -84,7 +84,7 @@ Deno.test("stored views: equal fresh ones after random edits, settings and resta
   });
   const events = fc.array(event, { minLength: 8, maxLength: 8 });
   let served = 0;
-  const property = fc.asyncProperty(histories, client, client, events, async (...inputs) => {
+  const property = fc.property(histories, client, client, events, async (...inputs) => {
     const [history, one, other, events] = inputs;
     // A stream that wants only endpoints would share the larger view of the other.
     const both = [one, { ...other, endpointsOnly: one.endpointsOnly }];

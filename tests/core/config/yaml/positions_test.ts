@@ -72,7 +72,7 @@ Deno.test("positions: returns none for invalid YAML", () => {
   assertEquals(at("a: [", "a"), "nowhere");
 });
 
-Deno.test("positions: locates every value of a random document", () => {
+Deno.test("positions: locates every value of a random document", async () => {
   const key = fc.stringMatching(/^[a-z]{1,6}$/);
   const tree = fc.letrec((tie) => ({
     value: fc.oneof(
@@ -82,7 +82,7 @@ Deno.test("positions: locates every value of a random document", () => {
       fc.dictionary(key, tie("value"), { maxKeys: 4 }),
     ),
   })).value;
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.dictionary(key, tree, { minKeys: 1, maxKeys: 4 }),
       fc.boolean(),

@@ -68,7 +68,7 @@ const UNUSUAL_LINES = [
   ...["---\nkind: s", "kind: t\n---", "---\nkind: no", "  - 010: u", "  - on: v", "  - 1_0: w"],
 ];
 
-Deno.test("service list: matches the whole-file parser or declines the input", () => {
+Deno.test("service list: matches the whole-file parser or declines the input", async () => {
   const line = fc.oneof(
     { arbitrary: fc.constantFrom(...ORDINARY_LINES), weight: 3 },
     fc.constantFrom(...UNUSUAL_LINES),
@@ -77,7 +77,7 @@ Deno.test("service list: matches the whole-file parser or declines the input", (
   const known = new Set<string>();
   let read = 0;
   const ends = fc.constantFrom("\n", "\r\n");
-  fc.assert(
+  await fc.assert(
     fc.property(before, fc.array(line, { maxLength: 7 }), ends, (head, lines, end) => {
       const text = [...head, "services:", ...lines].join(end);
       const parsed = parseByItems(text, (item) => known.has(item));
@@ -99,7 +99,7 @@ function splitWhole(bytes) {
   return split && withBytes(split, bytes);
 }
 
-Deno.test("service list: splitting only an edit matches splitting the whole file", () => {
+Deno.test("service list: splitting only an edit matches splitting the whole file", async () => {
   const fragments = [
     ...[...ORDINARY_LINES, ...UNUSUAL_LINES].flatMap((line) => [line, `${line}\n`, `\n${line}`]),
     ...["\r", "\0", "é", "😀", "\u2028", " ", "#"],
@@ -112,7 +112,7 @@ Deno.test("service list: splitting only an edit matches splitting the whole file
   );
   const edit = fc.tuple(fc.nat(1000), fc.nat(12), fc.constantFrom(...fragments));
   let reused = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(file, fc.array(edit, { minLength: 1, maxLength: 4 }), (parts, edits) => {
       let split = splitWhole(encode(parts.flat().join("")));
       for (const [position, removed, added] of edits) {

@@ -80,7 +80,7 @@ const objects = fc.oneof(
   }),
 );
 
-Deno.test("analysis: gives the same findings after any earlier runs", () => {
+Deno.test("analysis: gives the same findings after any earlier runs", async () => {
   const edits = fc.array(fc.tuple(objects, one("put", "put", "put", "move", "remove"), fc.nat()), {
     maxLength: 80,
     size: "max",
@@ -102,7 +102,7 @@ Deno.test("analysis: gives the same findings after any earlier runs", () => {
       for (const { finding } of found) reported.add(finding.rule);
     }
   });
-  fc.assert(property, runs(200));
+  await fc.assert(property, runs(200));
   // A rule that never reports would hide a mistake in its `reads`.
   if (FULL) assertEquals(reported, new Set(ANALYSIS_RULES.map(({ id }) => id)));
 });

@@ -17,13 +17,13 @@ function framed(pieces: readonly Uint8Array[]): Uint8Array {
   return concat(head, body);
 }
 
-Deno.test("grpcWrites: frames any sequence of pieces in writes of bounded size", () => {
+Deno.test("grpcWrites: frames any sequence of pieces in writes of bounded size", async () => {
   const size = fc.oneof(
     fc.integer({ min: 0, max: 200 }),
     fc.integer({ min: 0, max: 3 * MAX_WRITE_SIZE }),
     fc.constantFrom(16_383, 16_384, MAX_WRITE_SIZE - 5, MAX_WRITE_SIZE, MAX_WRITE_SIZE + 1),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(size, { maxLength: 12 }), (sizes) => {
       const pieces = sizes.map((length, i) => new Uint8Array(length).fill(i + 1));
       const writes = [...grpcWrites(messageOf(pieces))];

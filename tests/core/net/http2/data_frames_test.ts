@@ -94,36 +94,38 @@ Deno.test("data frames: forwards only surplus or invalid WINDOW_UPDATEs to the r
   for (const wrong of [grant(1, 0), grant(9, 5)]) assertEquals(connection.receive(wrong), wrong);
 });
 
-Deno.test("data frames: uses each window exactly and keeps the byte order, for any updates", () => {
+Deno.test("data frames: uses each window exactly and keeps the byte order, for any updates", async () => {
   const sizes = fc.array(fc.integer({ min: 1, max: 40_000 }), { minLength: 1, maxLength: 5 });
   const step = fc.tuple(fc.constantFrom(-1, 0, 1, 3), fc.integer({ min: 1, max: 70_000 }));
   const last = [0, 1, 3].map((id) => [id, 1e6] as const);
-  fc.assert(fc.property(fc.tuple(sizes, sizes), fc.array(step), fc.nat(20), (both, steps, cut) => {
-    const connection = new Connection(cut + 1);
-    const windows: Record<number, number> = { 0: 65_535, 1: 65_535, 3: 65_535 };
-    const left = new Map(both.map((lengths, at) => {
-      const pieces = lengths.map((length) => crypto.getRandomValues(new Uint8Array(length)));
-      connection.open(2 * at + 1, pieces);
-      return [2 * at + 1, Buffer.concat(pieces)];
-    }));
-    let set = 65_535;
-    for (const [id, bytes] of [...steps, ...last]) {
-      connection.receive(id < 0 ? initial(bytes) : grant(id, bytes));
-      if (id < 0) {
-        connection.scanner.outbound(ACK);
-        for (const stream of left.keys()) windows[stream]! += bytes - set;
-        set = bytes;
-      } else windows[id]! += bytes;
-      for (const { stream, payload, payload: { length } } of connection.sendable()) {
-        assert(
-          length <= 16_384 && (windows[0]! -= length) >= 0 && (windows[stream]! -= length) >= 0,
-        );
-        assert(payload.equals(left.get(stream)!.subarray(0, length)));
-        left.set(stream, left.get(stream)!.subarray(length));
+  await fc.assert(
+    fc.property(fc.tuple(sizes, sizes), fc.array(step), fc.nat(20), (both, steps, cut) => {
+      const connection = new Connection(cut + 1);
+      const windows: Record<number, number> = { 0: 65_535, 1: 65_535, 3: 65_535 };
+      const left = new Map(both.map((lengths, at) => {
+        const pieces = lengths.map((length) => crypto.getRandomValues(new Uint8Array(length)));
+        connection.open(2 * at + 1, pieces);
+        return [2 * at + 1, Buffer.concat(pieces)];
+      }));
+      let set = 65_535;
+      for (const [id, bytes] of [...steps, ...last]) {
+        connection.receive(id < 0 ? initial(bytes) : grant(id, bytes));
+        if (id < 0) {
+          connection.scanner.outbound(ACK);
+          for (const stream of left.keys()) windows[stream]! += bytes - set;
+          set = bytes;
+        } else windows[id]! += bytes;
+        for (const { stream, payload, payload: { length } } of connection.sendable()) {
+          assert(
+            length <= 16_384 && (windows[0]! -= length) >= 0 && (windows[stream]! -= length) >= 0,
+          );
+          assert(payload.equals(left.get(stream)!.subarray(0, length)));
+          left.set(stream, left.get(stream)!.subarray(length));
+        }
+        for (const [stream, { length }] of left) {
+          assert(Math.min(length, windows[0]!, windows[stream]!) <= 0);
+        }
       }
-      for (const [stream, { length }] of left) {
-        assert(Math.min(length, windows[0]!, windows[stream]!) <= 0);
-      }
-    }
-  }));
+    }),
+  );
 });

@@ -337,8 +337,8 @@ const anyFrame = fc.record({
 }).map(({ type, flags, stream, length }) => frame(type, flags, stream, bytes(length)));
 
 for (const side of ["server", "client"] as const) {
-  Deno.test(`frame scanner: ${side}: output for random frames is independent of chunk boundaries`, () => {
-    fc.assert(
+  Deno.test(`frame scanner: ${side}: output for random frames is independent of chunk boundaries`, async () => {
+    await fc.assert(
       fc.property(
         fc.array(anyFrame, { maxLength: 12 }),
         fc.array(fc.integer({ min: 1, max: 40 }), { minLength: 1, maxLength: 8 }),

@@ -65,12 +65,12 @@ class Connection {
   }
 }
 
-Deno.test("inbound data: delivers the same messages however they are framed, padded and split", () => {
+Deno.test("inbound data: delivers the same messages however they are framed, padded and split", async () => {
   const shape = fc.record({
     size: fc.integer({ min: 1, max: 16_000 }),
     padding: fc.option(fc.nat(255), { freq: 2 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(fc.oneof(fc.nat(10), fc.nat(50_000)), { minLength: 1, maxLength: 6 }),
       fc.array(shape, { minLength: 1, maxLength: 4 }),

@@ -7,9 +7,9 @@ interface Item extends Linked<Item> {
   readonly id: number;
 }
 
-Deno.test("linked queue: keeps the order of a Set", () => {
+Deno.test("linked queue: keeps the order of a Set", async () => {
   const steps = fc.array(fc.tuple(fc.constantFrom("add", "delete"), fc.nat(4)), { size: "large" });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (steps) => {
       const items = [0, 1, 2, 3, 4].map((id): Item => ({
         id,

@@ -201,7 +201,7 @@ Deno.test("client scheduler: remembers at most 10,000 clients that left, until t
   assertEquals(turns.scheduler.size, 2);
 });
 
-Deno.test("client scheduler: delivers every byte once and in order, whatever else happens", () => {
+Deno.test("client scheduler: delivers every byte once and in order, whatever else happens", async () => {
   const actions = ["send", "send", "turn", "wait", "exhaust", "identify", "close"] as const;
   const step = fc.tuple(
     fc.constantFrom(...actions),
@@ -233,5 +233,5 @@ Deno.test("client scheduler: delivers every byte once and in order, whatever els
     turns.exhaust("last");
     assertEquals([turns.scheduler.connections, turns.scheduler.size, turns.drain()], [1, 2, 0]);
   });
-  fc.assert(property, runs(500));
+  await fc.assert(property, runs(500));
 });

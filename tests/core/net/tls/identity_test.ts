@@ -29,7 +29,7 @@ Deno.test("identity: reads URI, DNS and IP SANs in order", async () => {
 Deno.test("identity: terminates on corrupt input and returns only well-formed names", async () => {
   const real = await issued("URI:spiffe://example.org/ns/a/sa/b, DNS:a.example, IP:10.0.0.1");
   const damage = fc.array(fc.tuple(fc.nat(real.length - 1), fc.nat(255)), { maxLength: 4 });
-  fc.assert(
+  await fc.assert(
     fc.property(damage, fc.nat(real.length), (changes, length) => {
       const bytes = Uint8Array.from(real);
       for (const [at, byte] of changes) bytes[at] = byte;
@@ -39,7 +39,7 @@ Deno.test("identity: terminates on corrupt input and returns only well-formed na
     }),
     runs(2000),
   );
-  fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
+  await fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
     certificateNames(bytes);
   }));
 });

@@ -87,7 +87,7 @@ Deno.test("mcp sink: rejects overlong collection names and nonces", () => {
   assertEquals(machine.next(), undefined);
 });
 
-Deno.test("mcp sink: answers any message or ends the stream, with a bounded queue", () => {
+Deno.test("mcp sink: answers any message or ends the stream, with a bounded queue", async () => {
   const type = fc.oneof(fc.constantFrom("A", "B", "", "$triggerCollection"), fc.string());
   const message = fc.record({
     type,
@@ -95,7 +95,7 @@ Deno.test("mcp sink: answers any message or ends the stream, with a bounded queu
     version: fc.string(),
     incremental: fc.boolean(),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(message, { maxLength: 60 }), fc.boolean(), (messages, cautious) => {
       const machine = new McpSinkMachine({ ...plain, collections: ["A", "B"], cautious });
       let answers = 0;
@@ -139,46 +139,48 @@ Deno.test("mcp sink: records the caller's timestamp for the last push", () => {
   assertEquals(machine.status()[0]!.lastPushAt, 1234);
 });
 
-Deno.test("mcp sink: answers each push once, in collection order, for any settling order", () => {
+Deno.test("mcp sink: answers each push once, in collection order, for any settling order", async () => {
   const pushes = fc.array(
     fc.record({ of: fc.constantFrom("A", "B", "C"), ok: fc.boolean(), settleFirst: fc.nat(3) }),
     { maxLength: 40 },
   );
-  fc.assert(fc.property(pushes, fc.infiniteStream(fc.nat()), (steps, random) => {
-    const machine = new McpSinkMachine({ ...plain, collections: ["A", "B", "C"] });
-    for (let i = 0; i < 3; i++) machine.next();
-    const expected: Record<string, string[]> = { A: [], B: [], C: [] };
-    const answered: Record<string, string[]> = { A: [], B: [], C: [] };
-    const unsettled: { of: string; nonce: string; ok: boolean }[] = [];
-    const settleOne = () => {
-      const [one] = unsettled.splice(random.next().value! % unsettled.length, 1);
-      const error = { code: 3, message: "no", details: [] };
-      machine.settle(one!.of, one!.nonce, one!.ok ? undefined : error);
-    };
-    const read = () => {
-      for (let r = machine.next(); r !== undefined; r = machine.next()) {
-        answered[r.collection]!.push(
-          `${r.responseNonce}${r.errorDetail === undefined ? "+" : "-"}`,
-        );
-      }
-    };
-    steps.forEach(({ of, ok, settleFirst }, index) => {
-      for (let i = 0; i < settleFirst && unsettled.length > 0; i++) settleOne();
-      // A source with four unanswered pushes waits for the answers.
-      if (expected[of]!.length - answered[of]!.length === 4) {
-        while (unsettled.length > 0) settleOne();
-        read();
-      }
-      assertEquals(machine.receive(head(of, `${index}`), index).kind, "push");
-      unsettled.push({ of, nonce: `${index}`, ok });
-      expected[of]!.push(`${index}${ok ? "+" : "-"}`);
-      if (index % 2 === 0) read();
-    });
-    while (unsettled.length > 0) settleOne();
-    read();
-    assertEquals(answered, expected);
-    assert(machine.status().every(({ unanswered }) => unanswered === 0));
-  }));
+  await fc.assert(
+    fc.property(pushes, fc.iterator(fc.nat(), { minLength: Infinity }), (steps, random) => {
+      const machine = new McpSinkMachine({ ...plain, collections: ["A", "B", "C"] });
+      for (let i = 0; i < 3; i++) machine.next();
+      const expected: Record<string, string[]> = { A: [], B: [], C: [] };
+      const answered: Record<string, string[]> = { A: [], B: [], C: [] };
+      const unsettled: { of: string; nonce: string; ok: boolean }[] = [];
+      const settleOne = () => {
+        const [one] = unsettled.splice(random.next().value! % unsettled.length, 1);
+        const error = { code: 3, message: "no", details: [] };
+        machine.settle(one!.of, one!.nonce, one!.ok ? undefined : error);
+      };
+      const read = () => {
+        for (let r = machine.next(); r !== undefined; r = machine.next()) {
+          answered[r.collection]!.push(
+            `${r.responseNonce}${r.errorDetail === undefined ? "+" : "-"}`,
+          );
+        }
+      };
+      steps.forEach(({ of, ok, settleFirst }, index) => {
+        for (let i = 0; i < settleFirst && unsettled.length > 0; i++) settleOne();
+        // A source with four unanswered pushes waits for the answers.
+        if (expected[of]!.length - answered[of]!.length === 4) {
+          while (unsettled.length > 0) settleOne();
+          read();
+        }
+        assertEquals(machine.receive(head(of, `${index}`), index).kind, "push");
+        unsettled.push({ of, nonce: `${index}`, ok });
+        expected[of]!.push(`${index}${ok ? "+" : "-"}`);
+        if (index % 2 === 0) read();
+      });
+      while (unsettled.length > 0) settleOne();
+      read();
+      assertEquals(answered, expected);
+      assert(machine.status().every(({ unanswered }) => unanswered === 0));
+    }),
+  );
 });
 
 const SERVICE_ENTRY = kindByName("ServiceEntry")!.collection;
@@ -187,13 +189,13 @@ const contents = fc.dictionary(
   fc.constantFrom("1", "2", "3"),
 ) as fc.Arbitrary<Contents>;
 
-Deno.test("mcp sink: converges with Pinnace's source across changes, NACKs and reconnects", () => {
+Deno.test("mcp sink: converges with Pinnace's source across changes, NACKs and reconnects", async () => {
   const step = fc.oneof(
     fc.record({ kind: fc.constant("change" as const), contents }),
     fc.record({ kind: fc.constant("reconnect" as const), resumes: fc.boolean() }),
     fc.record({ kind: fc.constant("refuse" as const), contents }),
   );
-  fc.assert(fc.property(fc.array(step, { maxLength: 25 }), (steps) => {
+  await fc.assert(fc.property(fc.array(step, { maxLength: 25 }), (steps) => {
     const world = new World();
     world.change({ "shop/a": "0" });
     for (const one of steps) {

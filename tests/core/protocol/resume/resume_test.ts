@@ -147,9 +147,9 @@ function edited(size: number, changes: readonly (readonly [number, string | null
 }
 
 for (const [name, run] of Object.entries(PROTOCOLS)) {
-  Deno.test(`short resume, ${name}: the holder ends with the source's state, whenever it changes`, () => {
+  Deno.test(`short resume, ${name}: the holder ends with the source's state, whenever it changes`, async () => {
     const steps = fc.array(fc.option(edits("1", "2"), { freq: 2 }), { maxLength: 6 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(50), edits("", "2"), steps, edits("2"), (size, own, steps, last) => {
         const states = [...steps, last].map((one) => one === null ? undefined : edited(size, one));
         assertEquals(run(edited(size, own), states).held, states.at(-1));
@@ -158,8 +158,8 @@ for (const [name, run] of Object.entries(PROTOCOLS)) {
     );
   });
 
-  Deno.test(`short resume, ${name}: sends exactly the resources that differ`, () => {
-    fc.assert(
+  Deno.test(`short resume, ${name}: sends exactly the resources that differ`, async () => {
+    await fc.assert(
       fc.property(fc.nat(50), edits("", "2"), edits("2", "3"), (size, own, theirs) => {
         const [held, state] = [edited(size, own), edited(size, theirs)];
         const differing = Object.keys(state).filter((name) => held[name] !== state[name]);

@@ -18,7 +18,7 @@ function objectsOf({ collections }: Snapshot): StagedObject[] {
   );
 }
 
-Deno.test("connection index: finds what a scan finds, also in a snapshot that it does not follow", () => {
+Deno.test("connection index: finds what a scan finds, also in a snapshot that it does not follow", async () => {
   const property = fc.property(histories, (all) => {
     const index = new ConnectionIndex();
     const hosts = new Set(all.flatMap(objectsOf).flatMap(hostsOf));
@@ -34,5 +34,5 @@ Deno.test("connection index: finds what a scan finds, also in a snapshot that it
       }
     });
   });
-  fc.assert(property, runs(200));
+  await fc.assert(property, runs(200));
 });

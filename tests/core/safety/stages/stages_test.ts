@@ -308,8 +308,8 @@ function removesFromRoutedVersion(from: Release, { endpoints, split = {}, subset
     .some(([at, version]) => !(at in endpoints) && routed.includes(version));
 }
 
-Deno.test("stages: any edit keeps every route working and every share within bounds", () => {
-  fc.assert(
+Deno.test("stages: any edit keeps every route working and every share within bounds", async () => {
+  await fc.assert(
     fc.property(releases, releases, fc.boolean(), (from, to, hasWorkloads) => {
       const destination = edit({ ...from, hasWorkloads }, { ...to, hasWorkloads }).wait();
       const { history } = destination;
@@ -327,9 +327,9 @@ Deno.test("stages: any edit keeps every route working and every share within bou
   );
 });
 
-Deno.test("stages: an edit ends in time, also if it leaves out objects that its route needs", () => {
+Deno.test("stages: an edit ends in time, also if it leaves out objects that its route needs", async () => {
   const kinds = fc.subarray(["ServiceEntry", "DestinationRule", "VirtualService"]);
-  fc.assert(
+  await fc.assert(
     fc.property(releases, releases, fc.boolean(), kinds, (from, to, isSame, kept) => {
       const wanted = objectsOf(isSame ? from : to).filter(({ kind }) => kept.includes(kind));
       assertEquals(new Destination(objectsOf(from)).edit(wanted).wait(16_000).served, wanted);
@@ -338,8 +338,8 @@ Deno.test("stages: an edit ends in time, also if it leaves out objects that its 
   );
 });
 
-Deno.test("stages: a restart at any moment continues within the same bounds", () => {
-  fc.assert(
+Deno.test("stages: a restart at any moment continues within the same bounds", async () => {
+  await fc.assert(
     fc.property(releases, releases, fc.nat(15_000), (from, to, delay) => {
       // docs/reference/kubernetes.md states the loss: nothing served has the old labels of such a subset.
       fc.pre(
@@ -356,8 +356,8 @@ Deno.test("stages: a restart at any moment continues within the same bounds", ()
   );
 });
 
-Deno.test("stages: a second edit at any moment keeps every route working", () => {
-  fc.assert(
+Deno.test("stages: a second edit at any moment keeps every route working", async () => {
+  await fc.assert(
     fc.property(releases, releases, releases, fc.nat(15_000), (from, to, second, delay) => {
       const destination = edit(from, to).wait(delay);
       // An edit that is served in one stage is not remembered.

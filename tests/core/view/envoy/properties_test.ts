@@ -107,7 +107,7 @@ const PROPERTIES: Record<string, (generated: Generated) => void> = {
 };
 
 // Building and decoding a view costs far more than the checks, so they all share each case.
-Deno.test("envoy view: generated services satisfy every property", () => {
+Deno.test("envoy view: generated services satisfy every property", async () => {
   const property = fc.property(catalogues, (catalogue) => {
     const view = viewOf(catalogue);
     const generated = { view, catalogue, resources: resourcesOf(view) };
@@ -119,5 +119,5 @@ Deno.test("envoy view: generated services satisfy every property", () => {
       }
     }
   });
-  fc.assert(property, { ...runs(1500), seed: 1 });
+  await fc.assert(property, { ...runs(1500), seed: 1 });
 });

@@ -145,8 +145,8 @@ const neighbours: fc.Arbitrary<readonly ServedService[]> = fc.record({
   ];
 });
 
-Deno.test("grpc view: clients accept every resource for generated services", () => {
-  fc.assert(
+Deno.test("grpc view: clients accept every resource for generated services", async () => {
+  await fc.assert(
     fc.property(neighbours, (all) => {
       assertEquals(refusals(viewOfServices(all, ADDRESSES)), []);
     }),
@@ -154,9 +154,9 @@ Deno.test("grpc view: clients accept every resource for generated services", () 
   );
 });
 
-Deno.test("grpc view: a view of only endpoints has those of the full view", () => {
+Deno.test("grpc view: a view of only endpoints has those of the full view", async () => {
   const addresses = addressesOf({ services: [], addresses: ADDRESSES });
-  fc.assert(
+  await fc.assert(
     fc.property(neighbours, (all) => {
       const services = sortedMapOf(all.map((one) => [one.key, one]));
       assertSameEndpoints("grpc", { services, context: CONTEXT }, addresses);
@@ -165,8 +165,8 @@ Deno.test("grpc view: a view of only endpoints has those of the full view", () =
   );
 });
 
-Deno.test("grpc view: has a listener for every host and alias, with and without each port", () => {
-  fc.assert(
+Deno.test("grpc view: has a listener for every host and alias, with and without each port", async () => {
+  await fc.assert(
     fc.property(served, (one) => {
       const { service: { hosts, aliases, ports } } = one;
       const { listeners } = viewOfServices([one], ADDRESSES);
@@ -196,7 +196,7 @@ function sharesOf({ endpoints }: ClusterLoadAssignment): Map<string, number> {
   return shares;
 }
 
-Deno.test("grpc view: honours endpoint weights although clients weight only localities", () => {
+Deno.test("grpc view: honours endpoint weights although clients weight only localities", async () => {
   const members = fc.uniqueArray(
     fc.record({
       address: fc.integer({ min: 1, max: 200 }).map((last) => `192.0.2.${last}`),
@@ -206,7 +206,7 @@ Deno.test("grpc view: honours endpoint weights although clients weight only loca
     }),
     { selector: ({ address }) => address, minLength: 1, maxLength: 10 },
   );
-  fc.assert(fc.property(members, (given) => {
+  await fc.assert(fc.property(members, (given) => {
     const endpoints = given.map(({ address, locality, weight, drain }) =>
       anEndpoint(address, { locality, weight, ...(drain ? { drain: true as const } : {}) })
     );

@@ -95,7 +95,7 @@ Deno.test("domains: two claims of one service share its names without a finding"
   assertEquals(findings, []);
 });
 
-Deno.test("domains: gives each name to one claim regardless of claim order", () => {
+Deno.test("domains: gives each name to one claim regardless of claim order", async () => {
   const services = fc.uniqueArray(
     fc.record({
       key: fc.constantFrom("a/x", "a/y", "default/x", "default/y", "z/x"),
@@ -104,7 +104,7 @@ Deno.test("domains: gives each name to one claim regardless of claim order", () 
     }),
     { selector: ({ key }) => key },
   ).map((list) => list.map(({ key, ...extra }) => aService(key, extra)));
-  fc.assert(fc.property(services, (list) => {
+  await fc.assert(fc.property(services, (list) => {
     const forth = settle(...list).granted;
     const all = forth.flat().map((text) => text.toLowerCase());
     assertEquals(new Set(all).size, all.length);

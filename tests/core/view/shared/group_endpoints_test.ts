@@ -114,7 +114,7 @@ Deno.test("groupEndpoints: ignores drain if no endpoints or fewer than minHealth
   assertEquals(place([endpoint("10.0.0.1", { drain: true })], {}).drainIgnored, true);
 });
 
-Deno.test("groupEndpoints: always yields 32-bit weights, gapless priorities and no duplicates", () => {
+Deno.test("groupEndpoints: always yields 32-bit weights, gapless priorities and no duplicates", async () => {
   const anEndpoint = fc.record({
     address: fc.constantFrom("10.0.0.1", "10.0.0.2", "10.0.0.3", "::1", "db.example", "unix:///x"),
     weight: fc.option(fc.integer({ min: 1, max: 2 ** 32 - 1 }), { nil: undefined }),
@@ -122,7 +122,7 @@ Deno.test("groupEndpoints: always yields 32-bit weights, gapless priorities and 
     ports: fc.constantFrom({}, { "http-80": 1 }, { other: 1 }),
     drain: fc.boolean(),
   });
-  fc.assert(fc.property(
+  await fc.assert(fc.property(
     fc.array(anEndpoint, { maxLength: 12 }),
     fc.subarray(["eu/fra", "eu", "us"]),
     fc.float({ min: 0, max: 1, noNaN: true }),

@@ -154,7 +154,7 @@ Deno.test("pattern: widens only the terms that a client rejects", () => {
   for (const [text, wider] of Object.entries(cases)) assertEquals(widerPattern(text), wider, text);
 });
 
-Deno.test("pattern: a wider pattern is servable and matches all that the original matches", () => {
+Deno.test("pattern: a wider pattern is servable and matches all that the original matches", async () => {
   const atoms = fc.constantFrom(
     ...["a", "b", "|", "(", ")", "*", "?", "{2}", "{0,900}", ".", "[ab|]", "[^a]", "(?i)", "^"],
     ...["\\141", "\\x{100}", "\\Qa|\\E", "\\p{Runic}", "\\|"],
@@ -162,7 +162,7 @@ Deno.test("pattern: a wider pattern is servable and matches all that the origina
   const joined = (parts: string[]) => parts.join("");
   const texts = fc.array(fc.constantFrom("a", "b", "A", "|", "Ā"), { maxLength: 3 }).map(joined);
   const patterns = fc.array(atoms, { maxLength: 6 }).map(joined);
-  fc.assert(fc.property(patterns, fc.array(texts, { minLength: 20 }), (pattern, samples) => {
+  await fc.assert(fc.property(patterns, fc.array(texts, { minLength: 20 }), (pattern, samples) => {
     const wider = widerPattern(pattern);
     assert(envoyPattern(wider) !== undefined && re2Pattern(wider) !== undefined);
     if (goRegexError(pattern) !== undefined) return;

@@ -90,10 +90,10 @@ function allowed(cluster: ReadonlyMap<string, LiveObject>): string[] {
   });
 }
 
-Deno.test("phases: no write of a policy allows a caller that is denied before and after", () => {
+Deno.test("phases: no write of a policy allows a caller that is denied before and after", async () => {
   const callers = fc.option(fc.subarray(CALLERS, { minLength: 1 }), { nil: undefined, freq: 2 });
   const policies = fc.record({ a1: callers, a2: callers, d1: callers, d2: callers });
-  fc.assert(
+  await fc.assert(
     fc.property(policies, policies, fc.boolean(), (before, after, isReversed) => {
       const cluster = new Map(resourcesOf(before).map(written));
       const wanted = resourcesOf(after);

@@ -95,7 +95,7 @@ Deno.test("tunnel session: takes any number of resets, but not a peer that never
   );
 });
 
-Deno.test("tunnel session: arbitrary frames cause at most a protocol error", () => {
+Deno.test("tunnel session: arbitrary frames cause at most a protocol error", async () => {
   const payload = fc.oneof(
     fc.constantFrom(CONNECT, Uint8Array.of(0x88)),
     ...[0, 4, 6, 8].map((length) =>
@@ -106,7 +106,7 @@ Deno.test("tunnel session: arbitrary frames cause at most a protocol error", () 
     fc.tuple(fc.nat(10), fc.constantFrom(0, 1, 4, 5, 8), fc.constantFrom(0, 1, 2, 3, 5), payload),
     { minLength: 20 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom("hub", "site"), frames, (role, all) => {
       // A frame that ends the session is left out, so that later ones meet a live session.
       const accepted: Uint8Array[] = [];
@@ -180,9 +180,9 @@ Deno.test("tunnel session: the hub works with nghttp2 as its site", async () => 
   assert(caller.text === `CONNECT ${target} ${text}`);
 });
 
-Deno.test("tunnel queues: return their own bytes in order", () => {
+Deno.test("tunnel queues: return their own bytes in order", async () => {
   const size = fc.oneof(fc.nat(40_000), fc.constantFrom(0, 1, 16_384));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(fc.nat(1), size, size)), (steps) => {
       const all = [0, 1].map(() => ({ queue: new ByteQueue(), expected: Buffer.alloc(0) }));
       for (const [step, [index, pushed, taken]] of steps.entries()) {

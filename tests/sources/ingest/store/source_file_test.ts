@@ -14,7 +14,7 @@ import { runs } from "../../../scale.ts";
 
 const head = { type: "", nonce: "", version: "", incremental: true };
 
-Deno.test("source file: round-trips a set after any sequence of changes", () => {
+Deno.test("source file: round-trips a set after any sequence of changes", async () => {
   const names = fc.string({ unit: "binary", minLength: 1, maxLength: 12 });
   const change = fc.record({
     kindName: fc.constantFrom("ServiceEntry", "Gateway"),
@@ -23,7 +23,7 @@ Deno.test("source file: round-trips a set after any sequence of changes", () => 
     upstream: fc.constantFrom("", "x", "y"),
     namedBy: fc.constantFrom("dns", "instance"),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(names, fc.array(change, { maxLength: 8 }), (name, changes) => {
       const all: StoredSource[] = [stored(name, { "a/0": "zero" })];
       for (const { kindName, entries, removed, upstream, namedBy } of changes) {

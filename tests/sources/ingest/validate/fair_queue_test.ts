@@ -37,10 +37,10 @@ interface Item {
   readonly overtaken: Map<number, number>;
 }
 
-Deno.test("fair queue: no queue overtakes an item by more than the item's own backlog", () => {
+Deno.test("fair queue: no queue overtakes an item by more than the item's own backlog", async () => {
   const sizes = fc.array(fc.integer({ min: 1, max: 1000 }), { minLength: 1 });
   const some = fc.array(sizes, { minLength: 2, maxLength: 8 });
-  fc.assert(fc.property(some, fc.integer({ min: 1, max: 4 }), (parties, atOnce) => {
+  await fc.assert(fc.property(some, fc.integer({ min: 1, max: 4 }), (parties, atOnce) => {
     const queue = new FairQueue<Item>();
     const waiting: Item[] = [];
     const enqueueNext = (of: number) => {

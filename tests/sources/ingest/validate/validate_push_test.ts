@@ -388,7 +388,7 @@ fullTest("push validation: accepts 50,000 small resources but not a flood of emp
   assertEquals(validatePush(empty, MCP).kind, "unreadable");
 });
 
-Deno.test("push validation: returns a result for arbitrary bytes", () => {
+Deno.test("push validation: returns a result for arbitrary bytes", async () => {
   const whole = mcpPush([mcpResource("shop/orders"), mcpResource("shop/bills")]);
   const mangled = fc.array(fc.tuple(fc.nat(whole.length - 1), fc.nat(255)), { maxLength: 4 }).map(
     (changes) => {
@@ -398,7 +398,7 @@ Deno.test("push validation: returns a result for arbitrary bytes", () => {
     },
   );
   const protocol = fc.constantFrom("mcp" as const, "sotw" as const, "delta" as const);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(mangled, fc.uint8Array()), protocol, (bytes, protocol) => {
       const before = bytes.slice();
       const result = validatePush(bytes, { protocol, namespaces: [] });

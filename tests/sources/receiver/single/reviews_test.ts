@@ -263,7 +263,7 @@ async function apply(receiver, { send, objects, local, disconnect, forget, confi
 Deno.test("reviews: judging all sources changes nothing that the selective review has left", async () => {
   const bursts = fc.array(fc.array(event, { minLength: 1, maxLength: 2 }), { minLength: 8 });
   await fc.assert(
-    fc.asyncProperty(fc.constantFrom("refuse", "endpoints"), bursts, async (merge, bursts) => {
+    fc.property(fc.constantFrom("refuse", "endpoints"), bursts, async (merge, bursts) => {
       await using receiver = new Receiver(RULES, merge);
       for (const burst of bursts) {
         for (const one of burst) await apply(receiver, one);

@@ -160,8 +160,8 @@ Deno.test("source name: rejects an instance that is malformed or imitates anothe
   }
 });
 
-Deno.test("source name: names from an instance contain only letters, digits and -_.", () => {
-  fc.assert(fc.property(fc.string({ unit: "binary", maxLength: 30 }), (instance) => {
+Deno.test("source name: names from an instance contain only letters, digits and -_.", async () => {
+  await fc.assert(fc.property(fc.string({ unit: "binary", maxLength: 30 }), (instance) => {
     const naming = name({ instance });
     if (naming.kind === "named") assertMatch(naming.name, /^[\w.-]+$/);
   }));
@@ -204,12 +204,14 @@ Deno.test("source name: names the source and receive.from if no rule matches", (
   assertMatch(message, /receive\.from/);
 });
 
-Deno.test("source name: rule matching agrees with matchesPattern", () => {
+Deno.test("source name: rule matching agrees with matchesPattern", async () => {
   const text = fc.stringMatching(/^[ab*]{0,5}$/);
-  fc.assert(fc.property(fc.array(text, { minLength: 1, maxLength: 4 }), text, (patterns, who) => {
-    const from = patterns.map((source, index) => ({ source, namespaces: [`${index}`] }));
-    const first = patterns.findIndex((pattern) => matchesPattern(pattern, who));
-    const namespaces = sourceRule(from, who, "token")?.namespaces;
-    assertEquals(namespaces, first < 0 ? undefined : [`${first}`]);
-  }));
+  await fc.assert(
+    fc.property(fc.array(text, { minLength: 1, maxLength: 4 }), text, (patterns, who) => {
+      const from = patterns.map((source, index) => ({ source, namespaces: [`${index}`] }));
+      const first = patterns.findIndex((pattern) => matchesPattern(pattern, who));
+      const namespaces = sourceRule(from, who, "token")?.namespaces;
+      assertEquals(namespaces, first < 0 ? undefined : [`${first}`]);
+    }),
+  );
 });

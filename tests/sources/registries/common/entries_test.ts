@@ -176,7 +176,7 @@ Deno.test("registry entries: a locality keeps its valid start", () => {
   for (const [text, locality] of Object.entries(cases)) assertEquals(localityOf(text), locality);
 });
 
-Deno.test("registry entries: any instances give valid entries, in any order", () => {
+Deno.test("registry entries: any instances give valid entries, in any order", async () => {
   const instance = fc.record({
     address: fc.oneof(
       fc.constantFrom("127.0.0.1", "127.0.0.2", "localhost"),
@@ -194,7 +194,7 @@ Deno.test("registry entries: any instances give valid entries, in any order", ()
     port: fc.constantFrom(undefined, 81),
     protocol: fc.constantFrom(undefined, "TCP"),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(fc.array(instance), keys), { maxLength: 5 }), (steps) => {
       let ports: Port[] = [];
       for (const [instances, keys] of steps) {

@@ -47,8 +47,8 @@ Deno.test("registry names: hosts never change between releases", () => {
   assertEquals(hostOf("{service}", { service: "10.0.0.1" }), "10.0.0.x1");
 });
 
-Deno.test("registry names: any names give a valid host and name under any valid template", () => {
-  fc.assert(
+Deno.test("registry names: any names give a valid host and name under any valid template", async () => {
+  await fc.assert(
     fc.property(template, names, (template, names) => {
       const host = hostOf(template, names);
       assert(isDomain(host) && !/(?:^|\.)\d+$/.test(host), host);
@@ -86,11 +86,11 @@ Deno.test("registry names: an invalid template is explained", () => {
   }
 });
 
-Deno.test("registry names: the patterns of an entry match its hosts", () => {
+Deno.test("registry names: the patterns of an entry match its hosts", async () => {
   const selected = { service: [], group: ["DEFAULT_GROUP", "订单"], namespace: ["a", "team_*"] };
   assertEquals(hostPatterns(NACOS, selected), ["*.*.a.nacos", "*.*.team*.nacos"]);
   assertEquals(hostPatterns(NACOS, { group: ["DEFAULT_GROUP"] }), ["*.default-group.*.nacos"]);
-  fc.assert(
+  await fc.assert(
     fc.property(names, fc.nat(6), (names, cut) => {
       const { service, group } = names;
       const selected = { service: [`${service.slice(0, cut)}*`], group: [group] };

@@ -103,13 +103,13 @@ class World {
   }
 }
 
-function forAllHistories(check: (world: World, steps: readonly Step[]) => void): void {
+async function forAllHistories(check: (world: World, steps: readonly Step[]) => void) {
   const history = fc.array(step, { maxLength: 16, size: "max" });
-  fc.assert(fc.property(history, (steps) => check(new World(), steps)), runs(1000));
+  await fc.assert(fc.property(history, (steps) => check(new World(), steps)), runs(1000));
 }
 
-Deno.test("registry retention: registered instances are served, and hosts keep owner and port", () => {
-  forAllHistories((world, steps) => {
+Deno.test("registry retention: registered instances are served, and hosts keep owner and port", async () => {
+  await forAllHistories((world, steps) => {
     for (const step of steps) {
       const before = world.served;
       world.apply(step);
@@ -127,8 +127,8 @@ Deno.test("registry retention: registered instances are served, and hosts keep o
   });
 });
 
-Deno.test("registry retention: a reconnect or a failed read never removes an endpoint", () => {
-  forAllHistories((world, steps) => {
+Deno.test("registry retention: a reconnect or a failed read never removes an endpoint", async () => {
+  await forAllHistories((world, steps) => {
     for (const step of steps) {
       const before = world.served;
       world.apply(step);
@@ -143,8 +143,8 @@ Deno.test("registry retention: a reconnect or a failed read never removes an end
   });
 });
 
-Deno.test("registry retention: no single step loses half of the services unconfirmed", () => {
-  forAllHistories((world, steps) => {
+Deno.test("registry retention: no single step loses half of the services unconfirmed", async () => {
+  await forAllHistories((world, steps) => {
     for (const step of steps) {
       const before = world.served;
       // The empty entry of an unlisted service does not count towards the guard's minimum.
@@ -162,8 +162,8 @@ Deno.test("registry retention: no single step loses half of the services unconfi
   });
 });
 
-Deno.test("registry retention: with time and confirmation, the result equals the registry", () => {
-  forAllHistories((world, steps) => {
+Deno.test("registry retention: with time and confirmation, the result equals the registry", async () => {
+  await forAllHistories((world, steps) => {
     for (const step of steps) world.apply(step);
     world.retention.disconnected();
     world.apply({ tag: "wait", time: 2 * GRACE });

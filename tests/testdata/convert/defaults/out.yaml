@@ -16,7 +16,7 @@ spec:
   endpoints:
     - address: 10.0.0.1
   exportTo:
-    - .
+    - '.'
 ---
 # version 54bc7e93ae69c12f
 apiVersion: networking.istio.io/v1

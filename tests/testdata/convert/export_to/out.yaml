@@ -36,7 +36,7 @@ spec:
   endpoints:
     - address: 10.0.0.1
   exportTo:
-    - .
+    - '.'
 ---
 # version cf6489074711b4a5
 apiVersion: networking.istio.io/v1
@@ -78,4 +78,4 @@ spec:
   exportTo:
     - shop
     - edge
-    - .
+    - '.'

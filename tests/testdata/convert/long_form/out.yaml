@@ -32,6 +32,6 @@ spec:
       weight: 5
       serviceAccount: billing
   exportTo:
-    - .
+    - '.'
   subjectAltNames:
     - spiffe://cluster.local/ns/shop/sa/billing

@@ -100,7 +100,7 @@ spec:
       labels:
         version: c
   exportTo:
-    - .
+    - '.'
 ---
 # version b7bb5877a7a9f970
 apiVersion: networking.istio.io/v1
@@ -124,7 +124,7 @@ spec:
             subset: b
           weight: 50
   exportTo:
-    - .
+    - '.'
 ---
 # version 6f4080d341770170
 apiVersion: networking.istio.io/v1
@@ -147,7 +147,7 @@ spec:
       labels:
         version: c
   exportTo:
-    - .
+    - '.'
 ---
 # version 231ad97a25f1b794
 apiVersion: networking.istio.io/v1
@@ -194,7 +194,7 @@ spec:
             subset: b
           weight: 2
   exportTo:
-    - .
+    - '.'
 ---
 # version 27347d2c195bf664
 apiVersion: networking.istio.io/v1
@@ -212,4 +212,4 @@ spec:
       labels:
         version: b
   exportTo:
-    - .
+    - '.'

@@ -173,9 +173,7 @@ interface Extension {
 }
 
 function splitExtension(extension: DerValue): Extension {
-  // The schema library takes a context tag for an implicitly tagged sequence, here as in names.
-  const isImplicit = extension.tag >= 0xa0 && extension.tag < 0xbf;
-  if (extension.tag !== SEQUENCE && !isImplicit) throw new Error("unexpected tag");
+  if (extension.tag !== SEQUENCE) throw new Error("unexpected tag");
   const parts = elementsIn(extension, /^06( 01)? 04$/);
   return {
     oid: decodeOid(parts[0]!.der),

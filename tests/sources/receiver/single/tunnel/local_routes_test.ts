@@ -164,7 +164,7 @@ const event = fc.oneof(
 Deno.test("tunnel ports: visiting every site at every step gives the same result", async () => {
   const events = fc.array(event, { minLength: 10 });
   await fc.assert(
-    fc.asyncProperty(fc.constantFrom(4, 7, 30), events, async (lastPort, events) => {
+    fc.property(fc.constantFrom(4, 7, 30), events, async (lastPort, events) => {
       await using selective = new Receiver(lastPort);
       await using thorough = new Receiver(lastPort);
       for (const receiver of [selective, thorough]) {
