@@ -56,8 +56,11 @@ async function installDocker(): Promise<void> {
 
 /** Adds what distroless has. */
 async function addLibraries(): Promise<void> {
-  const libraries = (await execute("ldd", Deno.execPath())).match(/\/\S+/g)!;
-  for (const library of libraries) await add(library);
+  const listing = await execute("ldd", Deno.execPath());
+  // The image has no ld.so.conf, so a library from a folder such as /opt must go to a default one.
+  for (const [, name, path] of listing.matchAll(/(?:(\S+) => )?(\/\S+)/g)) {
+    await add(path!, name === undefined ? path : `/lib/${name}`);
+  }
   await write(`${BASE}/etc/passwd`, "nonroot:x:65532:65532::/home/nonroot:/sbin/nologin");
 }
 
