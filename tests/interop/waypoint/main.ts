@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { variantsOf } from "../../scale.ts";
 import { Process } from "../lib/process.ts";
 import { Changes } from "./changes.ts";
 import { followGuide } from "./guide.ts";
@@ -20,8 +21,10 @@ async function main(): Promise<void> {
 
   const keys = publishers.map((publisher) => new Keys(world, publisher, pod));
   await Promise.all(keys.map((one) => one.publish()));
+  const names = variantsOf("waypoint", publishers.map(({ name }) => name));
+  const chosen = publishers.filter(({ name }) => names.includes(name));
   const changes: Changes[] = [];
-  for (const publisher of publishers) {
+  for (const publisher of chosen) {
     changes.push(stack.use(await Changes.publish(publisher, pod)));
   }
 
@@ -32,7 +35,9 @@ async function main(): Promise<void> {
   await Promise.all(publishers.map((publisher) => publisher.wait()));
   await Promise.all([
     waitsForRightBindings(world, pod),
-    ...keys.map((one) => one.check(one.publisher === edge ? inDepot : inShop)),
+    ...keys.filter(({ publisher }) => chosen.includes(publisher)).map((one) =>
+      one.check(one.publisher === edge ? inDepot : inShop)
+    ),
   ]);
 
   await Promise.all(changes.map((one) => one.awaitTraffic()));
