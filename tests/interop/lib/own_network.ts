@@ -7,6 +7,7 @@
 import { assertEquals } from "@std/assert";
 import { fileURLToPath } from "node:url";
 import { TempFolder } from "../../core/net/tls/certificates.ts";
+import { leftOutIn, printLeftOut } from "../../runner/report.ts";
 
 /** Runs a Deno script that must succeed. `hosts` maps each name to an IPv4 address of its machine. */
 export async function runInOwnNetwork(
@@ -25,9 +26,10 @@ export async function runInOwnNetwork(
     'exec "$@"',
   ].join(" && ");
   const deno = [Deno.execPath(), "run", "--allow-all", "--no-check", fileURLToPath(script)];
-  const { code, stderr } = await new Deno.Command("unshare", {
+  const { code, stdout, stderr } = await new Deno.Command("unshare", {
     args: ["--net", "--mount", "sh", "-c", setUp, file, ...deno, ...args],
     stdin: "null",
   }).output();
+  leftOutIn(new TextDecoder().decode(stdout)).forEach(printLeftOut);
   assertEquals(code, 0, new TextDecoder().decode(stderr));
 }
