@@ -154,7 +154,7 @@ def without_comment(value: object) -> object:
 def is_python_literal(text: str) -> bool:
     try:
         ast.literal_eval(text)
-    except ValueError, SyntaxError:
+    except (ValueError, SyntaxError):
         return False
     return True
 

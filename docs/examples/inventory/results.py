@@ -91,7 +91,7 @@ def path_of(script: str) -> Path:
 def services_in(path: Path) -> list[Service]:
     try:
         services: list[Service] = json.loads(path.read_bytes())["services"]
-    except ValueError, KeyError, TypeError:
+    except (ValueError, KeyError, TypeError):
         sys.exit(f"{path}: it is damaged; delete it, and run its script again")
     return services
 
