@@ -91,6 +91,10 @@ async function snapshots({ admin, store }, ...args) {
   assertEquals(code, 0, stderr);
 }
 
+async function routesOf({ address }) {
+  return (await pinnace("probe", address, "--collection", "VirtualService", "-o", "yaml")).stdout;
+}
+
 for (const { name } of Deno.readDirSync(ARCHIVES)) {
   fullTest(`released stores: ${name} opens with its history, sources and pin`, async () => {
     await using stack = new AsyncDisposableStack();
@@ -233,15 +237,7 @@ for (const release of PRIMARY_RELEASES) {
     const edge = await start("primary");
     assertEquals((await served(edge)).match(/127\.0\.77\.\d+/g), [PRIMARY, ...SPARED]);
     // Another weight than the stored one would end the connections to the primary.
-    const route = await pinnace(
-      "probe",
-      edge.address,
-      "--collection",
-      "VirtualService",
-      "-o",
-      "yaml",
-    );
-    assertMatch(route.stdout, /weight: 2\n/);
+    assertMatch(await routesOf(edge), /weight: 2\n/);
   });
 }
 
@@ -255,11 +251,8 @@ for (const release of STANDBY_RELEASES) {
       await open("machines", receiver.running);
       const expected = read("expected/machines.yaml");
       assertEquals(await served(receiver.running), expected);
-      assertEquals(expected.match(/192\.0\.2\.\d/g).sort(), [
-        "192.0.2.2",
-        "192.0.2.3",
-        "192.0.2.4",
-      ]);
+      const addresses = new Set(expected.match(/192\.0\.2\.\d/g));
+      assertEquals(addresses, new Set(["192.0.2.2", "192.0.2.3", "192.0.2.4"]));
       await assertSecondMachines(receiver);
 
       const { alerts, sources } = await receiver.status();
@@ -275,9 +268,9 @@ for (const release of STANDBY_RELEASES) {
   fullTest(`released stores: ${release} keeps a move running`, async () => {
     await using stack = new AsyncDisposableStack();
     const { read, start } = await unpack(archiveOf(release), stack);
-    const expected = read("expected/second.yaml");
-    assertEquals(await served(await start("second")), expected);
-    assertEquals(expected.match(/weight: \d+/g), ["weight: 50", "weight: 50"]);
+    const second = await start("second");
+    assertEquals(await served(second), read("expected/second.yaml"));
+    assertEquals((await routesOf(second)).match(/weight: \d+/g), Array(4).fill("weight: 50"));
     assertEquals((await served(await start("first"))).match(/192\.0\.2\.\d/g), ["192.0.2.1"]);
   });
 }
