@@ -1,4 +1,4 @@
-// timing: light
+// timing: heavy
 /** Shows that `pinnace ping --from` fails exactly when real requests do, or break the file's words. */
 import { AMBIENT_PEERS } from "./lib/ambient/mesh.ts";
 import { interopTest } from "./lib/binaries.ts";
