@@ -44,6 +44,16 @@ const EMPTY_OFFLINE_MEMBER: readonly Event[] = [
 ];
 
 export const CASES: Readonly<Record<string, FixedCase>> = {
+  "a rule that waits for its blocked entry stays blocked when it also loses its name": {
+    mode: "separate",
+    events: [
+      { do: "join", site: "c" },
+      { do: "join", site: "d", rule: 1 },
+      { do: "rename", site: "c", name: "till" },
+      { do: "edit", site: "c", rule: 2 },
+    ],
+    expected: { owners: ["c"], rules: [2] },
+  },
   "an inherited rule does not pass to an offline member without endpoints": {
     mode: "merge",
     events: [...EMPTY_OFFLINE_MEMBER, { do: "leave", site: "b" }],

@@ -265,7 +265,8 @@ class Comparison implements AsyncDisposable {
       // See `UNREPORTED_REMOVALS`.
       streams[name].blocks.listed
         .filter((block) =>
-          block.waitsFor === undefined || (streams[name].has(block) && !holders.has(keyOf(block)))
+          block.waitsFor === undefined ||
+          (streams[name].has(block) && holders.get(keyOf(block)) !== site)
         )
         .map((block) => `${site}: ${keyOf(block)} ${block.code}`)
     );
