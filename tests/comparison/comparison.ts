@@ -261,15 +261,18 @@ class Comparison implements AsyncDisposable {
     const objects = await backEnd.objects();
     const { findings } = JSON.parse(await backEnd.process.admin("GET", "/api/v1/status"));
     const holders = holdersOf(objects);
-    const blocked = [...this.#streams].flatMap(([site, streams]) =>
+    const blocked = [...this.#streams].flatMap(([site, streams]) => {
+      // Of an object's two causes, one receiver may name its own, and the other what it waits for.
+      const withOwnCause = RECEIVERS.flatMap((one) => streams[one].blocks.listed)
+        .filter(({ waitsFor }) => waitsFor === undefined).map(keyOf);
       // See `UNREPORTED_REMOVALS`.
-      streams[name].blocks.listed
+      return streams[name].blocks.listed
         .filter((block) =>
-          block.waitsFor === undefined ||
-          (streams[name].has(block) && holders.get(keyOf(block)) !== site)
+          withOwnCause.includes(keyOf(block)) ||
+          (streams[name].has(block) && !holders.has(keyOf(block)))
         )
-        .map((block) => `${site}: ${keyOf(block)} ${block.code}`)
-    );
+        .map((block) => `${site}: ${keyOf(block)} ${block.code}`);
+    });
     const outvoted = [...this.#streams].filter(([, streams]) =>
       streams[name].blocks.listed.some(({ reason }) => /only \d+ of its \d+ sites/.test(reason))
     );
