@@ -44,6 +44,16 @@ const EMPTY_OFFLINE_MEMBER: readonly Event[] = [
 ];
 
 export const CASES: Readonly<Record<string, FixedCase>> = {
+  "after a restart, a rule still equals that of an offline owner in another namespace": {
+    mode: "separate",
+    events: [
+      { do: "join", site: "a", rule: 1, namespace: "second" },
+      { do: "disconnect", site: "a" },
+      { do: "join", site: "c", rule: 1 },
+      { do: "restart" },
+    ],
+    expected: { owners: ["a"], rules: [1] },
+  },
   "a rule that waits for its blocked entry stays blocked when it also loses its name": {
     mode: "separate",
     events: [

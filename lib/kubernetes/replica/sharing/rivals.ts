@@ -12,8 +12,9 @@
  */
 import type { SiteName } from "../../../sources/hosts/offer.ts";
 import { keyOf, type ObjectName } from "../../../base/model/blocks.ts";
-import type { Resource } from "../../../base/model/resource.ts";
+import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
 import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
+import type { Scope } from "../../api/resources.ts";
 import type { OwnerHistory } from "../../sink/judge/confinement.ts";
 import type { Departure } from "../../sink/plan/departure.ts";
 import { blockCauseOf, type SinkProblem } from "../../sink/findings.ts";
@@ -33,6 +34,8 @@ import type { ShapeInput } from "../../sink/workloads/changes.ts";
 import { WorkloadGenerator } from "../../sink/workloads/generate.ts";
 import { LabelUsers } from "../../sink/workloads/label_users.ts";
 import { isPolicy } from "../../../core/safety/dependence.ts";
+import { referencesOfResource } from "../../../core/safety/references.ts";
+import type { Collections } from "../../../core/snapshot/collection.ts";
 import { canonicalHost } from "../../../sources/grants/hosts.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { hostMark } from "../lease_offers.ts";
@@ -58,6 +61,16 @@ export class SourceRivals implements Rivals {
 
   constructor(options: RivalsOptions) {
     this.#options = options;
+  }
+
+  ruleScopes(desired: Collections, objects: ObjectIndex): Scope[] {
+    return RULE_KINDS.flatMap((kind) => {
+      const namespaces = Iterator.from(desired.get(kind) ?? [])
+        .flatMap((rule) => referencesOfResource(kind, rule).hosts)
+        .flatMap((host) => objects.find(host))
+        .flatMap(({ name, owner }) => owner === undefined ? [] : [namespaceOf(name)]);
+      return Array.from(new Set(namespaces), (namespace) => ({ kind, namespace }));
+    });
   }
 
   knownCopies(input: PlanInput): OwnerHistory["isKnownCopy"] {

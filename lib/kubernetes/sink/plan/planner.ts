@@ -107,10 +107,12 @@ export class Planner {
 
   /** Returns the scopes that a plan reads, besides those of the owner's objects. */
   scopesFor(desired: Collections): Scope[] {
-    const { cluster: { objects }, owner } = this.#options;
+    const { cluster: { objects }, owner, rivals } = this.#options;
     const names = entriesToShape(desired, objects, owner);
     const sites = this.#sitePlannerFor(desired);
-    if (sites === undefined) return scopesToShape(names);
+    if (sites === undefined) {
+      return [...scopesToShape(names), ...rivals?.ruleScopes(desired, objects) ?? []];
+    }
     return scopesToShape([...names, ...sites.entriesToShare(desired, objects)], RULE_KINDS);
   }
 

@@ -4,6 +4,7 @@
  */
 import type { BlockedObject } from "../../../base/model/blocks.ts";
 import type { Resource } from "../../../base/model/resource.ts";
+import type { Scope } from "../../api/resources.ts";
 import type { GrantsOf, OwnerHistory } from "../judge/confinement.ts";
 import type { ObjectIndex } from "../live/object_index.ts";
 import type { LiveObject } from "../live/objects.ts";
@@ -37,6 +38,8 @@ export interface SitePlan {
 
 /** Applies the rules between sources that hold with and without merging. */
 export interface Rivals {
+  /** Returns the scopes of the rules that a source's own are compared with if it loses a host. */
+  ruleScopes(desired: Collections, objects: ObjectIndex): Scope[];
   /** Returns the test for the source's copies of other sources' objects, as of its last plan. */
   knownCopies(input: PlanInput): OwnerHistory["isKnownCopy"];
   /** Without merging, leaves out the entries that another source has written. */
