@@ -1,16 +1,9 @@
 /** Scenarios in which an edge hands over to a standby at the same replica. */
 import { assertEquals } from "@std/assert";
-import { once } from "node:events";
-import net from "node:net";
 import { LEASES } from "../lib/kube_resources.ts";
+import { assertEchoes, connectToEcho } from "./echoes.ts";
 import type { Scenario, Scenarios } from "./scenario.ts";
 import { type Endpoint, TunnelWorld } from "./tunnel_world.ts";
-
-async function assertEchoes(socket: net.Socket): Promise<void> {
-  socket.write("x");
-  const [data] = await once(socket, "data", { signal: AbortSignal.timeout(30_000) });
-  assertEquals(String(data), "x");
-}
 
 /** Both tunnels are at one replica. Another writes the site's objects. */
 async function handOver(s: Scenario) {
@@ -26,11 +19,7 @@ async function handOver(s: Scenario) {
     const { sinks } = await copy.running.status();
     return sinks[0].tunnels[0].state === "up";
   });
-  const connect = async ({ address, port }: Endpoint) => {
-    const socket = s.stack.adopt(net.connect(port, address), (one) => void one.destroy());
-    await assertEchoes(socket);
-    return socket;
-  };
+  const connect = (endpoint: Endpoint) => connectToEcho(s, endpoint);
   const usual = await holder.expect("echo has an endpoint", async () => {
     return (await world.endpoints("echo"))[0];
   });

@@ -1,8 +1,7 @@
 /** Scenarios in which an edge gets SIGTERM while a connection runs through its tunnel to a replica. */
 import { assertEquals, assertFalse } from "@std/assert";
-import { once } from "node:events";
-import net from "node:net";
 import { LEASES } from "../lib/kube_resources.ts";
+import { assertEchoes, connectToEcho } from "./echoes.ts";
 import type { Config } from "./instance.ts";
 import type { Scenario, Scenarios } from "./scenario.ts";
 import { type Site, TunnelWorld } from "./tunnel_world.ts";
@@ -12,12 +11,6 @@ async function echoService(s: Scenario, world: TunnelWorld): Promise<Config> {
   return s.service("echo", `127.0.0.1:${port}`);
 }
 
-async function assertEchoes(socket: net.Socket): Promise<void> {
-  socket.write("x");
-  const [data] = await once(socket, "data", { signal: AbortSignal.timeout(30_000) });
-  assertEquals(String(data), "x");
-}
-
 /** Stops a site, whose open connection must work until `meanwhile` has ended. */
 async function stopWhile(
   s: Scenario,
@@ -25,11 +18,10 @@ async function stopWhile(
   site: Site,
   meanwhile: () => Promise<void>,
 ): Promise<void> {
-  const { address, port } = await site.expect("echo has an endpoint", async () => {
+  const endpoint = await site.expect("echo has an endpoint", async () => {
     return (await world.endpoints("echo"))[0];
   });
-  const socket = s.stack.adopt(net.connect(port, address), (one) => void one.destroy());
-  await assertEchoes(socket);
+  const socket = await connectToEcho(s, endpoint);
   const { process } = site.running;
   process.signal("SIGTERM");
   await meanwhile();
