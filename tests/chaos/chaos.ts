@@ -91,12 +91,19 @@ async function runPart(name: string): Promise<void> {
   Deno.exit(counts.failed === 0 ? 0 : 1);
 }
 
-/** Runs this script once for each part. The long form measures latency, so its parts take turns. */
+/**
+ * Runs this script once for each part. The long form measures latency, so its parts take turns.
+ * `siege` always runs alone, because it takes a connection that gets no answer in 10 s for a hang.
+ */
 async function runParts(names: readonly string[]): Promise<void> {
   const flags = Deno.args.filter((arg) => !names.includes(arg));
   const script = ["run", "--allow-all", import.meta.filename!];
   const jobs = names.map((name) => ({ name, args: [...script, name, ...flags] }));
-  await runSuite([{ jobs, width: options.short ? 4 : 1 }]);
+  const { alone = [], others = [] } = Object.groupBy(
+    jobs,
+    ({ name }) => options.short && name !== "siege" ? "others" : "alone",
+  );
+  await runSuite([{ jobs: alone, width: 1 }], [{ jobs: others, width: 4 }]);
 }
 
 console.log(`seed ${options.seed}, ${options.short ? "short" : "long"} form`);
