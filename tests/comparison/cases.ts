@@ -44,6 +44,16 @@ const EMPTY_OFFLINE_MEMBER: readonly Event[] = [
 ];
 
 export const CASES: Readonly<Record<string, FixedCase>> = {
+  "a site that moves to another namespace and loses its new host has no rule for it": {
+    mode: "separate",
+    events: [
+      { do: "join", site: "a", host: "new", rule: 1 },
+      { do: "join", site: "b", name: "till" },
+      { do: "edit", site: "a", host: "pos", namespace: "second" },
+      { do: "disconnect", site: "a" },
+    ],
+    expected: { owners: ["b"], rules: [] },
+  },
   "after a restart, a rule still equals that of an offline owner in another namespace": {
     mode: "separate",
     events: [

@@ -1,8 +1,9 @@
 /**
  * A source's ServiceEntry may be refused while another source declares the same host. The first
  * source's traffic rules for that host must then not be served, but the merge cannot tell, because
- * it never sees the refused entry. This file finds those rules, so that they are kept out of the
- * merge.
+ * it never sees the refused entry. Nor does it see, once the source has disconnected, an entry that
+ * moves to another namespace and loses its new host. This file finds those rules, so that they are
+ * kept out of the merge.
  */
 import type { BlockCause, BlockedObject, ObjectName } from "../../base/model/blocks.ts";
 import type { Resource } from "../../base/model/resource.ts";
@@ -34,8 +35,12 @@ export class RefusedHosts {
   constructor(changes: readonly JudgedChange[], stored: Collections, predict: Predict) {
     this.#stored = stored;
     this.#predict = predict;
-    const entries = changes.filter(({ kind, cause }) => kind === SERVICE_ENTRY && isRefusal(cause));
-    const hosts = entries.flatMap(({ kind, name, desired }) =>
+    const entries = changes.filter(({ kind }) => kind === SERVICE_ENTRY);
+    const removed = new Set(entries.filter(({ desired }) => !desired).map(shortNameOf));
+    const unseen = entries.filter((one) =>
+      isRefusal(one.cause) || (one.cause?.code === "conflict" && removed.has(shortNameOf(one)))
+    );
+    const hosts = unseen.flatMap(({ kind, name, desired }) =>
       desired ? addedHosts(stored.get(kind)?.get(name), desired) : []
     );
     this.#hosts = new Set(hosts);
@@ -70,4 +75,8 @@ export class RefusedHosts {
 
 function isRefusal(cause: BlockCause | undefined): boolean {
   return cause?.code === "rejected" && cause.waitsFor === undefined;
+}
+
+function shortNameOf({ name }: ObjectName): string {
+  return name.slice(name.indexOf("/") + 1);
 }
