@@ -6,14 +6,20 @@
 import { keyOf } from "../../base/model/blocks.ts";
 import type { Finding } from "../../base/model/finding.ts";
 import { namespaceOf } from "../../base/model/resource.ts";
-import type { Policy } from "../../core/safety/closed_policies.ts";
+import { closedCause, type Policy } from "../../core/safety/closed_policies.ts";
 import { isPolicy } from "../../core/safety/dependence.ts";
+import { problem, RULES } from "../sink/findings.ts";
 import type { Write } from "../sink/plan/plan.ts";
 import { Writer } from "../sink/write/writer.ts";
 import type { ReplicaContext } from "./delivery.ts";
 import type { LeaseRecord } from "./lease_records.ts";
 import { holderOf, offersIn } from "./lease_rules.ts";
-import { isTakingOver, planTakeovers, unservedAmong } from "./sharing/policy_takeover.ts";
+import {
+  isTakingOver,
+  planTakeovers,
+  type PolicyTakeover,
+  unservedAmong,
+} from "./sharing/policy_takeover.ts";
 
 /** The time between checks without an event, in milliseconds. A Lease expires without one. */
 const RECHECK_INTERVAL = 10_000;
@@ -44,7 +50,8 @@ export class AbsentPolicies {
     const idle = this.#idle = new AbortController();
     const failures: Finding[] = [];
     for (const record of [...directory.records.values()]) {
-      if (this.#isAbsentWithPolicies(record)) failures.push(...await this.#check(record!));
+      if (!this.#isAbsentWithPolicies(record)) continue;
+      failures.push(...await this.#check(record!), ...this.#closedFindings(record!));
     }
     const findings = failures.slice(0, MAX_FINDINGS);
     if (JSON.stringify(findings) !== JSON.stringify(this.findings)) {
@@ -76,19 +83,30 @@ export class AbsentPolicies {
       const result = await writer.write(write);
       if (typeof result !== "object") continue;
       if ("problem" in result) failures.push(result.problem);
-      else {log.info("wrote the policy of a disconnected site", {
-          source: owner,
-          object: keyOf(write),
-        });}
+      else log.info("wrote an absent site's policy", { source: owner, object: keyOf(write) });
     }
     return failures;
   }
 
+  /** A connected site is told why its policy admits nobody. For an absent one, `status` says so. */
+  #closedFindings({ owner, offers }: LeaseRecord): Finding[] {
+    return [...this.#takeoversOf(owner, offers!.policies!)].flatMap(
+      ([policy, { denial, write }]) => {
+        if (denial === undefined || write !== undefined) return [];
+        const { reason, remedy } = closedCause(denial);
+        return problem(RULES.nameConflict, policy, reason, `at ${owner}, ${remedy}`);
+      },
+    );
+  }
+
   #writesFor(site: string, policies: readonly Policy[]): Write[] {
+    return [...this.#takeoversOf(site, policies).values()].flatMap(({ write }) => write ?? []);
+  }
+
+  #takeoversOf(site: string, policies: readonly Policy[]): Map<Policy, PolicyTakeover> {
     const { cluster: { objects }, mayHave } = this.#context;
     const own = policies.filter((one) => isTakingOver(one, site, objects) && mayHave(site, one));
-    if (own.length === 0) return [];
-    const takeovers = planTakeovers(own, unservedAmong(policies, objects), objects);
-    return [...takeovers.values()].flatMap(({ write }) => write ?? []);
+    if (own.length === 0) return new Map();
+    return planTakeovers(own, unservedAmong(policies, objects), objects);
   }
 }

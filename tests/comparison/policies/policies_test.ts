@@ -3,7 +3,7 @@
  *
  * `SEED=7` sets the first seed, and `CASES=50` the number of seeds in a slow or full run.
  */
-import { assert, assertEquals, assertMatch, fail } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertNotMatch, fail } from "@std/assert";
 import { fullTest, scaled } from "../../scale.ts";
 import { SEED } from "../../seed.ts";
 import { describe } from "./checks.ts";
@@ -149,6 +149,15 @@ for (const kind of ["single", "replica"]) {
     const { served } = await world.perform(save("b", callers("guests", "kiosks"), renamed));
     assertEquals(describe(served.at(-1)), "shop/callers of b for pos: guests kiosks");
     assertEquals(world.streams.get("b").blocks.size, 0);
+  });
+
+  Deno.test(`policies, ${kind}: status says why a disconnected site's policy admits nobody`, async () => {
+    const events = [...WITH_LOST_DENIAL, disconnect("b"), save("a")];
+    await using world = await PolicyWorld.after(kind, events);
+    const status = () => world.receiver.process.admin("GET", "/api/v1/status");
+    assertMatch(await status(), /AuthorizationPolicy shop\/barred [^"]*admits nobody/);
+    await world.perform(save("c"));
+    assertNotMatch(await status(), /admits nobody/);
   });
 
   Deno.test(`policies, ${kind}: a disconnected site that has lost its grant takes nothing over`, async () => {

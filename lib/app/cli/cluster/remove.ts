@@ -35,7 +35,7 @@ interface Deletion {
   readonly key: string;
   readonly path: string;
   readonly preconditions: { readonly uid: string; readonly resourceVersion: string };
-  /** Set if the object stays, and passes to this site, which has it too. */
+  /** Set if the object stays, and passes to this site, which has one of that name. */
   readonly successor?: string;
   /** The change that passes it on. */
   readonly handover?: HandoverPatch;
@@ -315,7 +315,7 @@ async function deleteOne(
     if (successor !== undefined) {
       const body = { ...handover, metadata: { ...handover?.metadata, ...preconditions } };
       await client.call({ method: "PATCH", path, contentType: MERGE_PATCH, body }, signal);
-      return { ok: true, message: `passed ${key} to ${successor}, which has it too` };
+      return { ok: true, message: `passed ${key} to ${successor}, which has one of that name` };
     }
     const request = { method: "DELETE", path, body: { preconditions } };
     const { metadata } = await client.call<Partial<ApiObject>>(request, signal);

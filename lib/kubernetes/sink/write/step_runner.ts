@@ -132,7 +132,7 @@ function send(step: WriteStep, writer: Writer): Promise<LiveObject | DeleteResul
 }
 
 function describe({ verb, live, resource, endpoints, departure }: WriteStep): string {
-  if (departure?.copy) return "passed objects to a source that has identical ones";
+  if (departure?.copy) return "passed objects to a source that has them under the same names";
   if (departure?.handedOver.length === 0) return "removed its endpoints from a shared host";
   if (departure !== undefined) return "left a host to the other sites that serve it";
   if (verb === "update" && isWithdrawn(live!)) return "restored withdrawn endpoints";
