@@ -97,6 +97,8 @@ export interface TunnelPlacement {
   readonly isCarriedElsewhere?: boolean;
   /** Whether a replica has the tunnel of a process that could take over. */
   readonly hasStandbyTunnel?: boolean;
+  /** The machine whose stream is open and served. */
+  readonly activeMachine?: Machine | undefined;
   /** The machine whose stream stands by. Its tunnel is kept, whatever it publishes. */
   readonly standbyMachine?: Machine | undefined;
   /** Called when the tunnel that carries the traffic is lost, or goes silent. */

@@ -1,6 +1,7 @@
 /** Follows the Leases of all replicas and their sources, so that each replica knows the fleet. */
 import { Multimap } from "../../base/util/indexes/multimap.ts";
 import type { SiteContact } from "../../base/model/fleet.ts";
+import type { Machine } from "../../base/model/machines.ts";
 import type { SitePresence } from "../../base/model/shared_hosts.ts";
 import type { ApiClient } from "../api/client.ts";
 import { hasStatus } from "../api/errors.ts";
@@ -148,6 +149,12 @@ export class LeaseDirectory {
 
   holderOf(record: LeaseRecord): string | undefined {
     return stateOf(record, this.#records, this.now).holder;
+  }
+
+  /** Returns the machine whose stream has a source's Lease, while that is held. */
+  activeMachineOf(source: string): Machine | undefined {
+    const record = this.records.get(leaseName(source));
+    return record && this.holderOf(record) !== undefined ? record.machine : undefined;
   }
 
   /** Calls `listener` when the Lease of that name, or {@link problem}, may have changed. */

@@ -207,9 +207,7 @@ class Replica implements ConnectedReplica, AsyncDisposable {
   }
 
   activeMachineOf(source: string): Machine | undefined {
-    const { directory } = this.#context;
-    const record = directory.records.get(leaseName(source));
-    return record && directory.holderOf(record) !== undefined ? record.machine : undefined;
+    return this.#context.directory.activeMachineOf(source);
   }
 
   async shareRefusals(): Promise<void> {

@@ -181,6 +181,7 @@ export class TunnelHolder implements TunnelKeeper {
       isCarriedElsewhere: isElsewhere && stored.holder !== this.identity,
       hasStandbyTunnel: stored?.standby !== undefined,
       onLoss: stored?.standby === undefined ? undefined : this.hurry,
+      activeMachine: directory.activeMachineOf(source),
       standbyMachine: site && standbyIn(directory.records, site, directory.now)?.machine,
     };
     if (isPublished) return common;

@@ -1,5 +1,6 @@
 /** The tunnels of one source at a hub: which are admitted, and which gets the new connections. */
 
+import { otherMachine } from "../../../base/model/machines.ts";
 import {
   type Box,
   NO_SUCCESSION,
@@ -59,6 +60,15 @@ function kinshipOf({ box, leftAt }: Tunnel, served: Box | undefined): Kinship {
  */
 function isOfStandby({ peer }: Tunnel, { standbyMachine }: TunnelPlacement): boolean {
   return standbyMachine !== undefined && peer.identity?.machine === standbyMachine;
+}
+
+/**
+ * A standby that publishes something else first takes the stream, and only then can its tunnel carry
+ * connections. In between it is the active machine, and a leaving edge must still wait for it.
+ */
+function isOtherMachineConnected({ peer }: Tunnel, placement: TunnelPlacement): boolean {
+  const other = otherMachine(peer.identity?.machine ?? "first");
+  return placement.standbyMachine === other || placement.activeMachine === other;
 }
 
 /**
@@ -224,9 +234,7 @@ export class SiteTunnels {
     const hasStandby = this.isResponsive && this.kinship !== "leaving";
     if (hasStandby) return { successor: "standby", isComplete: true };
     const found = placement.succession?.(tunnel.box!.process) ?? NO_SUCCESSION;
-    // A standby that publishes something else can carry connections once it has the stream.
-    const awaitsStream = placement.standbyMachine !== undefined && !isOfStandby(tunnel, placement);
-    return awaitsStream && found.successor === "none"
+    return isOtherMachineConnected(tunnel, placement) && found.successor === "none"
       ? { successor: "standby", isComplete: false }
       : found;
   }

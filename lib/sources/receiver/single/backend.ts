@@ -24,7 +24,7 @@ import type { RefusedDial } from "../../../sites/fleet/refusals.ts";
 /** The parts of the receiver that its back end reads. */
 export interface ReceiverParts {
   readonly sources: Sources;
-  readonly listener: Pick<ReceiverListener, "boxOf" | "streams" | "standbyOf">;
+  readonly listener: Pick<ReceiverListener, "boxOf" | "streams" | "activeMachineOf" | "standbyOf">;
   /** Undefined unless tunnels are on, or the store has tunnelled objects. */
   readonly tunnelling:
     | { readonly hub: TunnelHub | undefined; readonly routes: LocalRoutes }
@@ -125,6 +125,7 @@ export class SingleBackend implements ReceiverBackend, AsyncDisposable {
         const { receiver: { sources }, merge } = this.#options;
         return findSuccessor({ sources, listener, merge, hub: tunnelling!.hub! }, source, process);
       },
+      activeMachine: listener.activeMachineOf(source),
       standbyMachine: listener.standbyOf(source)?.contact.machine,
       isPortUnused: (port) => tunnelling?.routes.isUnused(port) ?? false,
       isPortPublished: (port) => tunnelling?.routes.isPublished(port) ?? false,

@@ -6,6 +6,7 @@
 import { acceptsBearerTokens } from "../../../base/model/access.ts";
 import { boundsOf } from "../../../base/model/bounds.ts";
 import { KINDS } from "../../../base/model/kind.ts";
+import type { Machine } from "../../../base/model/machines.ts";
 import type { LimitSettings, ReceiveSettings, Settings } from "../../../base/model/settings.ts";
 import type { SourceConnector } from "../../ingest/source_connection.ts";
 import { monotonicClock } from "../../../base/util/clock.ts";
@@ -110,6 +111,11 @@ export class ReceiverListener implements AsyncDisposable {
   /** Identifies the edge process that has the open stream of a source. */
   boxOf(source: string): Box | undefined {
     return this.#open?.receiver.boxOf(source);
+  }
+
+  /** Returns the machine that has the open stream of a source. */
+  activeMachineOf(source: string): Machine | undefined {
+    return this.#open?.receiver.activeMachineOf(source);
   }
 
   /** Returns the stream of a source's machine that stands by at this process. */

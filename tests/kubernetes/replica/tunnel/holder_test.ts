@@ -84,7 +84,8 @@ Deno.test("replica tunnels: a silent tunnel loses its endpoints as soon as it is
 Deno.test("replica tunnels: a port is unused once the source's objects have only others", () => {
   const objects = new Set();
   const cluster = { signal: AbortSignal.any([]), objects: { find: () => objects } };
-  const context = { cluster, leases: { namespace: "pinnace" }, directory: { records: new Map() } };
+  const directory = { records: new Map(), activeMachineOf: () => undefined };
+  const context = { cluster, leases: { namespace: "pinnace" }, directory };
   const holder = new TunnelHolder({}, { address: "10.0.0.5" }, "one", { now: () => 0 });
   holder.connect(context, { isLate: false }, () => false);
   const unused = () => [7, 8].filter(holder.placementOf("a").isPortUnused);

@@ -54,6 +54,23 @@ Deno.test("site tunnels: a leaving edge carries on until such a standby has take
   assertEquals(adviceWith({ served: standby.box, isPublished: true }), ["standby", false]);
 });
 
+Deno.test("site tunnels: a leaving edge waits while the other machine has the stream, but no tunnel yet", () => {
+  const leaving = tunnelOf("first", "a");
+  const tunnels = new SiteTunnels();
+  tunnels.add(leaving, { served: leaving.box });
+  tunnels.leave(leaving, 0);
+  const successorWith = (machines) => {
+    const placement = { served: { process: "second" }, isPublished: true, ...machines };
+    tunnels.select(placement);
+    tunnels.advise(placement, () => true, () => []);
+    return leaving.advice.successor;
+  };
+  assertEquals(successorWith({ activeMachine: "first", standbyMachine: "second" }), "standby");
+  assertEquals(successorWith({ activeMachine: "second" }), "standby");
+  assertEquals(successorWith({ activeMachine: "first" }), "none");
+  assertEquals(successorWith({}), "none");
+});
+
 Deno.test("site tunnels: a copy stays while the served edge reconnects, until it reports an edit", () => {
   const [active, copy] = [tunnelOf("first", "a"), tunnelOf("copy", "a")];
   const tunnels = new SiteTunnels();
