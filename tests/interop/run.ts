@@ -26,7 +26,7 @@ const FOLDER = fileURLToPath(new URL(".", import.meta.url));
 const SUFFIX = "_test.ts";
 
 /** The number of files of each kind that run at once. Those that are timed then fit into two cores. */
-const WIDTHS: Readonly<Record<Timing, number>> = { heavy: 1, light: 2, none: 3 };
+const WIDTHS: Readonly<Record<Timing, number>> = { heavy: 1, light: 2, none: 4 };
 
 /** The longest files start first, so that none of them runs alone at the end. */
 const LONG = [

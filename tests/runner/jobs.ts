@@ -3,7 +3,9 @@
  *
  * @module
  */
-import { forEachConcurrently } from "../../lib/base/util/semaphore.ts";
+import { cpus } from "node:os";
+import { setTimeout as sleep } from "node:timers/promises";
+import { forEachAdmitted } from "./admission.ts";
 import { leftOutIn, print } from "./report.ts";
 
 export interface Job {
@@ -12,7 +14,7 @@ export interface Job {
   readonly args: readonly string[];
   /** Set if the job downloads packages, and so needs the machine's network. */
   readonly isOnline?: boolean;
-  /** Set if the job yields the CPU to the others. */
+  /** Set if the job starts only while there is idle CPU time, and yields the CPU to the others. */
   readonly isBackground?: boolean;
 }
 
@@ -31,6 +33,12 @@ const OWN_NETWORK = ["unshare", "--net", "sh", "-c", 'ip link set lo up && exec 
 
 /** A fifth of the usual share. With less, a job could miss its deadlines while the CPU is busy. */
 const LOW_PRIORITY = ["nice", "-n", "7"];
+
+/** The share of the CPU time that must be idle for so many milliseconds before such a job starts. */
+const SPARE = { share: 0.15, duration: 1000 };
+
+/** Counts the jobs of all groups. */
+let runningJobs = 0;
 
 /** `timeout` signals the job's whole process group, at the limit and when it is signalled itself. */
 const TIME_LIMIT = ["timeout", "--kill-after=10s", "1h"];
@@ -54,11 +62,22 @@ export async function runJobs(
     print("the jobs of a group take turns: namespaces need root and `ip`");
   }
   const results: JobResult[] = [];
-  await forEachConcurrently(jobs, canIsolate ? width : 1, async (job) => {
-    if (!signal.aborted) results.push(await runJob(job, canIsolate, signal));
+  const mayStart = async ({ isBackground }: Job): Promise<boolean> =>
+    !isBackground || runningJobs === 0 || await hasSpareCpu();
+  await forEachAdmitted(jobs, canIsolate ? width : 1, mayStart, async (job) => {
+    if (signal.aborted) return;
+    runningJobs++;
+    results.push(await runJob(job, canIsolate, signal).finally(() => runningJobs--));
   });
   signal.throwIfAborted();
   return results;
+}
+
+async function hasSpareCpu(): Promise<boolean> {
+  const idleTime = (): number => cpus().reduce((sum, { times }) => sum + times.idle, 0);
+  const before = idleTime();
+  await sleep(SPARE.duration);
+  return idleTime() - before >= SPARE.share * SPARE.duration * cpus().length;
 }
 
 async function runJob(
@@ -83,7 +102,7 @@ async function runJob(
   const began = performance.now();
   const { code, stderr } = await new Deno.Command(command!, {
     args: words,
-    env: { TEST_RUN_ID: String(Deno.pid) },
+    env: { TEST_RUN_ID: String(Deno.pid), ...(isBackground && { TEST_BACKGROUND: "1" }) },
     stdin: "null",
     signal,
   }).output();

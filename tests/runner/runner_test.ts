@@ -4,6 +4,7 @@ import { timingIn } from "../interop/lib/timing.ts";
 import { fullTest } from "../scale.ts";
 import { ROOT } from "../source_files.ts";
 import { stub } from "../stub.ts";
+import { forEachAdmitted } from "./admission.ts";
 import { runJobs } from "./jobs.ts";
 import { durationsByFile } from "./report.ts";
 
@@ -18,6 +19,20 @@ Deno.test("runner: a file's time is that of its tests, without counting steps tw
     name: "y.ts",
     seconds: 8,
   }]);
+});
+
+Deno.test("runner: a task that is not admitted holds up the later ones, and sees the earlier", async () => {
+  const events = [];
+  let refusals = 2;
+  const mayStart = (item) => {
+    events.push(`ask ${item}`);
+    return Promise.resolve(item !== "b" || refusals-- === 0);
+  };
+  await forEachAdmitted(["a", "b", "c"], 3, mayStart, (item) => {
+    events.push(`start ${item}`);
+    return Promise.resolve();
+  });
+  assertEquals(events.join(), "ask a,start a,ask b,ask b,ask b,start b,ask c,start c");
 });
 
 Deno.test("runner: each interop file declares its timing, and there is no default", () => {

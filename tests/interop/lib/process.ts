@@ -38,7 +38,7 @@ const INHERITED_ENV = [
   ...["PATH", "HOME", "DENO_DIR", "XDG_CACHE_HOME", "TMPDIR"],
   "KUBECONFIG", // names no file, and hides the one in HOME
   // For test scripts that run in a process of their own.
-  ...["SEED", "TEST_FULL", "TEST_BUNDLE", "TEST_EXECUTABLE"],
+  ...["SEED", "TEST_FULL", "TEST_BUNDLE", "TEST_EXECUTABLE", "TEST_BACKGROUND"],
   ...["SystemRoot", "LOCALAPPDATA", "TEMP"], // Windows cannot open a socket without SystemRoot
 ];
 

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { forEachConcurrently } from "../../../lib/base/util/semaphore.ts";
+import { forEachAdmitted } from "../../runner/admission.ts";
 import { pause } from "./wait.ts";
 
 /** A probe is long enough to include the start of the previous task. Times are in milliseconds. */
@@ -17,16 +17,9 @@ export async function shareThread<T>(
   task: (item: T) => Promise<void>,
 ): Promise<void> {
   let running = 0;
-  let admission = Promise.resolve();
-  const admit = async () => {
-    while (running > 0) {
-      if (await hasSpareTime()) break;
-    }
+  const mayStart = async () => running === 0 || await hasSpareTime();
+  await forEachAdmitted(items, limit, mayStart, async (item) => {
     running++;
-  };
-  await forEachConcurrently(items, limit, async (item) => {
-    admission = admission.then(admit);
-    await admission;
     await task(item).finally(() => running--);
   });
 }

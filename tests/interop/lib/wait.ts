@@ -5,8 +5,11 @@
  * @module
  */
 
-/** The default deadline in milliseconds. It is generous, so that only real failures reach it. */
-export const DEADLINE = 60_000;
+/**
+ * The default deadline in milliseconds. It is generous, so that only real failures reach it. A job in
+ * the background has a fifth of the usual share of the CPU, and so needs longer for the same work.
+ */
+export const DEADLINE = Deno.env.has("TEST_BACKGROUND") ? 180_000 : 60_000;
 
 /** Both values are in milliseconds. */
 export interface WaitOptions {
