@@ -5,7 +5,7 @@
  */
 import type { HttpResponse } from "../../lib/core/net/http/client.ts";
 import type { PooledRequest } from "../../lib/core/net/http/pool.ts";
-import { PROBE_NAME } from "../../lib/kubernetes/sink/ambient/probe.ts";
+import { PROBE_NAME } from "../../lib/kubernetes/sink/ambient/probe_entry.ts";
 import { type Json, jsonResponse, MemoryApi, targetOf } from "./memory_api.ts";
 import { type Interceptor, interceptRequests, Process } from "./process.ts";
 import type { Time } from "./simulation.ts";

@@ -285,17 +285,19 @@ export class Reconciler<State extends DesiredState> {
     return this.#awaitingProbe(planned, state);
   }
 
-  /** Makes the new entries with TLS wait until it is known whether istiod has ambient mode. */
+  /** Makes the entries with new TLS wait until it is known whether istiod has ambient mode. */
   #awaitingProbe(planned: OwnerPlan, { collections }: State): OwnerPlan {
     if (planned.unlessAmbient.length === 0) return planned;
     const waits = new Map(planned.plan.waits);
-    for (const { name, routes } of planned.unlessAmbient) {
+    for (const { name, isServed, routes, rules } of planned.unlessAmbient) {
       const key = keyOf({ kind: SERVICE_ENTRY, name });
       const entry = collections.get(SERVICE_ENTRY)?.get(name);
       if (entry === undefined || waits.has(key)) continue;
       const cause = this.#ambient.ask(entry, this.#onAnswer, this.#options.log);
       if (cause === undefined) continue;
-      waits.set(key, cause);
+      // A "slow" entry would get no new endpoints, which would delay the switch of a primary.
+      waits.set(key, isServed ? { ...cause, code: "deferred" } : cause);
+      for (const rule of rules) if (!waits.has(rule)) waits.set(rule, cause);
       for (const route of routes) waits.set(route, { ...cause, waitsFor: key });
     }
     return { ...planned, plan: { ...planned.plan, waits } };

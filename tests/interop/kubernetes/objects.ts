@@ -1,5 +1,5 @@
 /** Scenarios in which an edge writes objects, undoes drift and respects other owners. */
-import { PROBE_NAME } from "../../../lib/kubernetes/sink/ambient/probe.ts";
+import { PROBE_NAME } from "../../../lib/kubernetes/sink/ambient/probe_entry.ts";
 import {
   assert,
   assertEquals,
@@ -193,7 +193,7 @@ export const OBJECTS: Scenarios = {
     }
     const writes = await s.writes();
     const ofProbe = writes.filter(({ name }) => name === PROBE_NAME).map(({ verb }) => verb);
-    assertEquals(ofProbe, ["patch", "delete"], "one example has TLS");
+    assertEquals(ofProbe, ["patch"], "one example has TLS, and no istiod answers");
     assertEquals(writes.length - ofProbe.length, manifests.length);
     await assertRestartsWriteNothing(s, edge);
   },

@@ -14,6 +14,7 @@ import { ruleOwnerOf } from "../../../sources/hosts/rules.ts";
 import { entryOf } from "../../../sources/hosts/verdict.ts";
 import { keyOf } from "../../../base/model/blocks.ts";
 import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
+import { stopsServing } from "../../sink/ambient/placeholders.ts";
 import { oneSiteConflict, type SinkProblem } from "../../sink/findings.ts";
 import {
   isGone,
@@ -227,6 +228,10 @@ export class SiteEntries {
     { verdict }: DecidedEntry,
   ): EntryPlan {
     const sent = forms[0]!;
+    // No site's endpoints may be selected while they would get plaintext, so this needs no vote.
+    if (served.own && stopsServing(sent)) {
+      return { action: AS_SENT, steps: this.#keep(served, sent) };
+    }
     if (this.#passesOn(served, sent)) return { action: { is: "leaving" }, steps: [] };
     if (verdict.is === "blocked") {
       const { cause } = verdict;

@@ -1,7 +1,10 @@
 /**
  * Learns whether istiod has ambient mode, with no permission but to write ServiceEntries. Only such
  * an istiod writes the condition `istio.io/WaypointBound`, and it does so at once for an entry that
- * names a missing waypoint. So the probe creates such an entry for a moment, exported to nobody.
+ * names a missing waypoint. So the probe creates such an entry, exported to nobody.
+ *
+ * Silence may also mean that no istiod leads. Services are then served, but the probe stays for a
+ * while, and a late answer still makes them wait (`tls_history.ts`).
  */
 import type { Logger } from "../../../base/log/log.ts";
 import type { BlockCause } from "../../../base/model/blocks.ts";
@@ -11,12 +14,10 @@ import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { ApiError } from "../../api/errors.ts";
 import { blockCauseOf } from "../findings.ts";
 import type { Cluster } from "../live/cluster.ts";
-import { FIELD_MANAGER, type LiveObject, MANAGED_BY } from "../live/objects.ts";
-import { USE_WAYPOINT } from "../mesh/waypoints.ts";
+import { FIELD_MANAGER, type LiveObject } from "../live/objects.ts";
 import { failureOf } from "../write/writer.ts";
-import { isPlaceholder } from "./placeholders.ts";
-
-export const PROBE_NAME = "pinnace-ambient-probe";
+import { isPlaceholder } from "./holders.ts";
+import { PROBE, PROBE_LIFETIME, PROBE_NAME, probeIn } from "./probe_entry.ts";
 
 /** Milliseconds for which istiod may be silent. It usually answers within a tenth of that. */
 const ANSWER_TIME = 3000;
@@ -33,20 +34,6 @@ const ASKING: BlockCause = {
   remedy: `it continues within ${ANSWER_TIME / 1000} s`,
 };
 
-const PROBE = {
-  labels: {
-    ...MANAGED_BY,
-    [USE_WAYPOINT]: PROBE_NAME,
-    "networking.istio.io/enable-autoallocate-ip": "false",
-  },
-  spec: {
-    hosts: [`${PROBE_NAME}.invalid`],
-    ports: [{ number: 80, name: "http", protocol: "HTTP" }],
-    resolution: "STATIC",
-    exportTo: ["~"],
-  },
-};
-
 export const ambientProbeOf = cachedByIdentity((cluster: Cluster) => new AmbientProbe(cluster));
 
 export class AmbientProbe {
@@ -60,11 +47,17 @@ export class AmbientProbe {
   readonly #running = new Map<string, Set<() => void>>();
   /** An entry that is blocked for another reason is not asked for again and again. */
   readonly #answered = new WeakSet<Resource>();
+  /** By namespace, the UID of the probe whose deletion is scheduled, and the means to cancel that. */
+  readonly #expiries = new Map<
+    string,
+    { readonly uid: string; readonly cancel: AbortController }
+  >();
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
     const notice = (live: LiveObject): void => {
       if (live.waypoint !== undefined || isPlaceholder(live)) this.#found.abort();
+      if (live.name.endsWith(`/${PROBE_NAME}`)) this.#followProbe(namespaceOf(live.name));
     };
     cluster.objects.ofKind(SERVICE_ENTRY).forEach(notice);
     cluster.subscribe(notice);
@@ -107,7 +100,7 @@ export class AmbientProbe {
       await this.#probe(namespace, log);
       this.#silentAt.set(namespace, clock.now());
     } catch (error) {
-      const name = `${namespace}/${PROBE_NAME}`;
+      const name = probeIn(namespace);
       const { type, problem } = failureOf(error, { kind: SERVICE_ENTRY, name });
       if (type === "rejected") {
         // An admission policy must not keep TLS from a mesh that may have no ambient mode.
@@ -129,13 +122,12 @@ export class AmbientProbe {
     this.#running.delete(namespace);
   }
 
-  /** All processes use one name, so the next probe removes what a crash has left behind. */
+  /** All processes use one name, so a namespace has at most one probe. */
   async #probe(namespace: string, log: Logger): Promise<void> {
     const { resources, clock, signal } = this.#cluster;
-    const path = `${resources.path({ kind: SERVICE_ENTRY, namespace })}/${PROBE_NAME}`;
     await resources.client.call({
       method: "PATCH",
-      path: `${path}?fieldManager=${FIELD_MANAGER}&force=true`,
+      path: `${this.#pathIn(namespace)}?fieldManager=${FIELD_MANAGER}&force=true`,
       contentType: "application/apply-patch+yaml",
       body: {
         apiVersion: resources.apiVersion(SERVICE_ENTRY),
@@ -146,15 +138,51 @@ export class AmbientProbe {
     }, signal);
     await clock.sleep(ANSWER_TIME, AbortSignal.any([signal, this.#found.signal]));
     // The watch may lag.
-    if (!this.isAmbient) {
-      await this.#cluster.refresh(SERVICE_ENTRY, `${namespace}/${PROBE_NAME}`, signal);
-    }
-    await resources.client.call({ method: "DELETE", path, body: {} }, signal).catch((error) => {
+    if (!this.isAmbient) await this.#cluster.refresh(SERVICE_ENTRY, probeIn(namespace), signal);
+    if (!this.isAmbient) return;
+    const failure = await this.#delete(namespace);
+    if (failure === undefined) return;
+    log.warn(`cannot delete the ServiceEntry ${probeIn(namespace)}`, { error: failure.message });
+  }
+
+  /** Schedules the deletion of any process's probe, because that process may end before it. */
+  #followProbe(namespace: string): void {
+    const uid = this.#cluster.objects.get(SERVICE_ENTRY, probeIn(namespace))?.uid;
+    const known = this.#expiries.get(namespace);
+    if (known?.uid === uid) return;
+    known?.cancel.abort();
+    this.#expiries.delete(namespace);
+    if (uid === undefined) return;
+    const cancel = new AbortController();
+    this.#expiries.set(namespace, { uid, cancel });
+    this.#expire(namespace, cancel.signal).catch((error) => this.#cluster.fail(error));
+  }
+
+  async #expire(namespace: string, cancelled: AbortSignal): Promise<void> {
+    const signal = AbortSignal.any([this.#cluster.signal, cancelled]);
+    let failure: ApiError | undefined;
+    // An account may be allowed to watch a namespace in which it cannot delete.
+    do {
+      await this.#cluster.clock.sleep(PROBE_LIFETIME, signal);
+      if (signal.aborted) return;
+      failure = await this.#delete(namespace);
+    } while (failure !== undefined && failure.status !== 403);
+  }
+
+  /** Resolves with the cluster's refusal, if any. */
+  async #delete(namespace: string): Promise<ApiError | undefined> {
+    const { resources, signal } = this.#cluster;
+    try {
+      const path = this.#pathIn(namespace);
+      await resources.client.call({ method: "DELETE", path, body: {} }, signal);
+      return undefined;
+    } catch (error) {
       if (!(error instanceof ApiError)) throw error;
-      if (error.status === 404) return;
-      log.warn(`cannot delete the ServiceEntry ${namespace}/${PROBE_NAME}`, {
-        error: error.message,
-      });
-    });
+      return error.status === 404 ? undefined : error;
+    }
+  }
+
+  #pathIn(namespace: string): string {
+    return `${this.#cluster.resources.path({ kind: SERVICE_ENTRY, namespace })}/${PROBE_NAME}`;
   }
 }

@@ -6,7 +6,9 @@ import { shortHostDomain } from "../../../base/model/full_host.ts";
 import type { Settings } from "../../../base/model/settings.ts";
 import type { Scope } from "../../api/resources.ts";
 import type { Cluster } from "../live/cluster.ts";
-import { newTlsEntries, type NewTlsEntry, withPlaceholders } from "../ambient/placeholders.ts";
+import { newTlsEntries, type NewTlsEntry } from "../ambient/new_tls_entries.ts";
+import { withPlaceholders } from "../ambient/placeholders.ts";
+import { TlsHistory } from "../ambient/tls_history.ts";
 import { withAdoptions } from "../judge/adoptions.ts";
 import { withoutLosersRules } from "../judge/lost_hosts.ts";
 import { findMoveWarnings } from "../judge/moves.ts";
@@ -66,7 +68,7 @@ export interface OwnerPlan extends Pick<StepsInput, "plan" | "workloads"> {
   readonly clashes: readonly BlockedObject[];
   /** The warnings about services with `toCluster`, which block nothing. */
   readonly moveWarnings: readonly ObjectProblem[];
-  /** The new entries that must not be written unless istiod lacks ambient mode. */
+  /** The entries that must not get TLS unless istiod lacks ambient mode. */
   readonly unlessAmbient: readonly NewTlsEntry[];
   /** The verdict of the grants, if any source has restrictions. */
   readonly confinement: Confinement | undefined;
@@ -94,6 +96,7 @@ export class Planner {
   readonly #shapes = new Shapes();
   readonly #generator = new WorkloadGenerator();
   readonly #placements = new PlacementIndex();
+  readonly #tlsHistory = new TlsHistory();
   #network: MeshNetwork | undefined;
 
   constructor(options: PlannerOptions, runner: Pick<StepRunner, "retries" | "storedAs">) {
@@ -171,7 +174,8 @@ export class Planner {
       isJudged: this.#options.isJudged !== undefined,
       index: this.#placements,
     });
-    const placeholders = withPlaceholders(grouped.input, isAmbient);
+    if (!isStage) this.#tlsHistory.follow(grouped.input, isAmbient);
+    const placeholders = withPlaceholders(grouped.input, this.#tlsHistory, isAmbient);
     const judged = {
       ...placeholders.input,
       problemOf: (step: WriteStep) => retries.problemOf(step),
@@ -201,7 +205,7 @@ export class Planner {
       tolerated: [...confinement?.tolerated ?? [], ...grouped.notes],
       clashes: servedClashes(result, grantsOf),
       moveWarnings: findMoveWarnings({ ...result, waits }, asSent, grantsOf),
-      unlessAmbient: isAmbient ? [] : newTlsEntries(result, input),
+      unlessAmbient: isAmbient ? [] : newTlsEntries(result, input, this.#tlsHistory),
       confinement,
       needsRecheck: hasRefusals || shaped.problems.length > 0 || site?.needsRecheck === true ||
         result.awaitsOtherSites === true,

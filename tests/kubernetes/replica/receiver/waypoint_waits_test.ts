@@ -1,9 +1,8 @@
 /** In ambient mode, a new service with TLS gets its endpoints only once it has a waypoint. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { PROBE_NAME } from "../../../../lib/kubernetes/sink/ambient/probe.ts";
+import { PROBE_LIFETIME, PROBE_NAME } from "../../../../lib/kubernetes/sink/ambient/probe_entry.ts";
 import { fullTest } from "../../../scale.ts";
 import type { Json } from "../../../comparison/memory_api.ts";
-import { memoryCluster } from "../../../comparison/replica.ts";
 import {
   blocksOf,
   ENTRY,
@@ -14,61 +13,10 @@ import {
   served,
   TLS,
 } from "../../../comparison/tls_service.ts";
-import { World } from "../../../comparison/world.ts";
+import { start } from "./ambient_mesh.ts";
 
 const PAY = [entry("10.1.0.1"), rule(TLS)];
 const WAITING = { [ENTRY]: "deferred" };
-const ENTRIES = "/apis/networking.istio.io/v1/namespaces/shop/serviceentries";
-
-/** Writes the condition that istiod gives an entry in ambient mode, after each write. */
-class Istiod {
-  isAmbient = true;
-  probes = 0;
-  readonly #cluster = memoryCluster();
-  #waypoint: string | undefined;
-
-  readonly cluster = {
-    ...this.#cluster,
-    send: async (request: Json, forward: Json) => {
-      const response = await this.#cluster.send(request, forward);
-      if (request.method !== "PATCH") return response;
-      if (request.path.includes(PROBE_NAME)) this.probes++;
-      setTimeout(() => void this.#report(), 100);
-      return response;
-    },
-  };
-
-  addWaypoint(name = "shop/waypoint"): Promise<void> {
-    this.#waypoint = name;
-    return this.#report();
-  }
-
-  async #report(): Promise<void> {
-    for (const { metadata } of this.isAmbient ? await this.#cluster.list("serviceentries") : []) {
-      const label = metadata.labels?.["istio.io/use-waypoint"];
-      if (label === "none" || (label ?? this.#waypoint) === undefined) continue;
-      const condition = label === undefined
-        ? { status: "True", message: `Successfully attached to waypoint ${this.#waypoint}` }
-        : { status: "False", reason: "WaypointIsNotReady" };
-      const conditions = [{ type: "istio.io/WaypointBound", ...condition }];
-      await this.#cluster.send({
-        method: "PATCH",
-        path: `${ENTRIES}/${metadata.name}`,
-        headers: { "content-type": "application/merge-patch+json" },
-        json: JSON.stringify({ status: { conditions } }),
-      });
-    }
-  }
-}
-
-async function start(mode: "separate" | "merge", isAmbient = true) {
-  const istiod = new Istiod();
-  istiod.isAmbient = isAmbient;
-  const world = new World("replica", mode, {}, istiod.cluster);
-  await world.receiver.start();
-  const entries = async (): Promise<Json[]> => [...await world.cluster.list("serviceentries")];
-  return { world, istiod, entries, [Symbol.asyncDispose]: () => world.disposeAsync() };
-}
 
 for (const mode of ["separate", "merge"] as const) {
   const title = `waypoint waits, ${mode}`;
@@ -100,6 +48,7 @@ for (const mode of ["separate", "merge"] as const) {
     const site = await rig.world.connect("a", PAY);
     await rig.world.publish(site, [entry("10.1.0.2"), rule(TLS)]);
     assertEquals([await served(rig.world), blocksOf(site)], [["10.1.0.2"], {}]);
+    await rig.world.time.sleep(PROBE_LIFETIME);
     assertEquals([rig.istiod.probes, (await rig.entries()).length], [1, 1]);
   });
 
@@ -144,7 +93,7 @@ for (const mode of ["separate", "merge"] as const) {
       await using rig = await start(mode, false);
       const { world, istiod } = rig;
       const site = await world.connect("a", PAY);
-      await world.time.sleep(120_000);
+      await world.time.sleep(PROBE_LIFETIME + 10_000);
       istiod.isAmbient = true;
       const bank = [entry("10.2.0.1", "bank", ["bank.test"]), rule(TLS, "bank", "bank.test")];
       await world.publish(site, [...PAY, ...bank]);

@@ -1,0 +1,78 @@
+/** An edge's own Kubernetes sink waits for waypoints as a replica does. */
+import { assertEquals } from "@std/assert";
+import { PROBE_LIFETIME } from "../../../lib/kubernetes/sink/ambient/probe_entry.ts";
+import { ClusterWriter } from "../../comparison/cluster_writer.ts";
+import { prepareThread } from "../../comparison/process.ts";
+import { Simulation } from "../../comparison/simulation.ts";
+import type { IstioObject } from "../../comparison/streams.ts";
+import { addressesIn, entry, REACTION_TIME, rule, TLS } from "../../comparison/tls_service.ts";
+import { fullTest } from "../../scale.ts";
+import { ENTRIES, Istiod } from "../replica/receiver/ambient_mesh.ts";
+
+const ADDRESS = "10.1.0.1";
+const PAY = [entry(ADDRESS), rule(TLS)];
+
+class Edge extends AsyncDisposableStack {
+  readonly time = this.use(new Simulation());
+  readonly istiod = new Istiod();
+  readonly writer: ClusterWriter;
+
+  constructor() {
+    super();
+    this.use(prepareThread());
+    const kinds = ["ServiceEntry", "DestinationRule"] as const;
+    this.writer = this.use(
+      new ClusterWriter(this.time, this.istiod.cluster, kinds, { instance: "a" }),
+    );
+  }
+
+  write(objects: readonly IstioObject[]): void {
+    const manifests = objects.map(({ kind, name, spec }) => ({
+      apiVersion: "networking.istio.io/v1",
+      kind,
+      metadata: { namespace: "shop", name: name.split("/")[1] },
+      spec,
+    }));
+    this.writer.process.configure({}, manifests);
+  }
+
+  async served(): Promise<string[]> {
+    await this.time.sleep(REACTION_TIME);
+    return addressesIn(await this.writer.objects());
+  }
+}
+
+fullTest("ambient sink: an istiod that leads late makes a new entry wait", async () => {
+  await using edge = new Edge();
+  edge.istiod.isAmbient = false;
+  edge.write(PAY);
+  await edge.writer.start();
+  assertEquals(await edge.served(), [ADDRESS]);
+  await edge.istiod.lead();
+  assertEquals(await edge.served(), []);
+});
+
+fullTest("ambient sink: a served entry that someone deletes is restored", async () => {
+  await using edge = new Edge();
+  edge.istiod.isAmbient = false;
+  edge.write(PAY);
+  await edge.writer.start();
+  await edge.time.sleep(PROBE_LIFETIME + 10_000);
+  await edge.istiod.lead();
+  edge.write([...PAY, entry("10.2.0.1", "bank", ["bank.test"]), rule(TLS, "bank", "bank.test")]);
+  assertEquals(await edge.served(), [ADDRESS]);
+  assertEquals(addressesIn(await edge.writer.objects(), "bank.test"), []);
+  await edge.istiod.cluster.send({ method: "DELETE", path: `${ENTRIES}/pay`, json: "{}" });
+  assertEquals(await edge.served(), [ADDRESS]);
+});
+
+fullTest("ambient sink: a served entry that gains TLS waits for its waypoint", async () => {
+  await using edge = new Edge();
+  edge.write([entry(ADDRESS)]);
+  await edge.writer.start();
+  assertEquals(await edge.served(), [ADDRESS]);
+  edge.write(PAY);
+  assertEquals(await edge.served(), []);
+  await edge.istiod.addWaypoint();
+  assertEquals(await edge.served(), [ADDRESS]);
+});
