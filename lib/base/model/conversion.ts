@@ -1,5 +1,6 @@
 /** The data that the config loader and the converter exchange. Neither may import the other. */
 import type { Finding } from "./finding.ts";
+import type { TlsEvidence } from "./port_tls.ts";
 import type { GeneratedKind } from "./generated_names.ts";
 import type { Resource } from "./resource.ts";
 import type { Service, ServiceOutline } from "./service.ts";
@@ -98,4 +99,14 @@ export interface AnalysisFinding {
   readonly object: number;
   /** The path is relative to the spec. */
   readonly finding: Finding;
+}
+
+/** What a generated ServiceEntry does not show of its service. */
+export interface ServiceTraits extends Pick<TlsEvidence, "tlsCheckPort"> {
+  /** Set if it has a health check. */
+  readonly isChecked?: true;
+  /** Set if it says `tls: false`. A manifest says so by an annotation. */
+  readonly allowsPlaintext?: true;
+  /** Set if it has `toCluster`. */
+  readonly isMoving?: true;
 }

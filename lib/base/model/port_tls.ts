@@ -1,5 +1,8 @@
-/** Compares a port with what its backend is likely to expect, judging by well-known port numbers. */
-import type { Endpoint, ServicePort } from "./service.ts";
+/** Compares a port with what its backend is likely to expect, mostly by well-known port numbers. */
+import type { Endpoint, Service, ServicePort } from "./service.ts";
+
+/** `"false"` on a ServiceEntry means the same as `tls: false` on a service. */
+export const TLS_ANNOTATION = "pinnace-tls";
 
 /** A port of a service or ServiceEntry. */
 export interface DialledPort {
@@ -15,6 +18,15 @@ export interface Backends {
   readonly endpoints: readonly Pick<Endpoint, "address" | "ports">[];
   readonly workloadSelector?: unknown;
   readonly resolution: string | number;
+}
+
+/** What a file says about the protocols of a service's backends. */
+export interface TlsEvidence {
+  readonly ports: readonly ServicePort[];
+  /** Whether the backends are the site's own machines, and not whatever its host resolves to. */
+  readonly hasOwnBackends: boolean;
+  /** The port that a health check reaches with TLS: one of `ports`, or else one of each backend. */
+  readonly tlsCheckPort?: number | undefined;
 }
 
 /**
@@ -68,29 +80,76 @@ export function plaintextProtocolOf({ protocol, backend }: DialledPort): string 
 /** Returns {@link DialledPort.backend}. Of several such ports, it returns the first. */
 export function backendOf(port: ServicePort, backends: Backends): number | undefined {
   return dialledPorts(port, backends).find((dialled) =>
-    STARTS_IN_PLAINTEXT.has(dialled) ||
-    (HTTPS_PORTS.includes(dialled) && !mayBePlainGrpc(port, dialled, backends))
+    STARTS_IN_PLAINTEXT.has(dialled) || isHttpsPort(port, dialled, hasOwnBackends(backends))
   );
 }
 
 function dialledPorts(port: ServicePort, { endpoints, workloadSelector }: Backends): number[] {
-  const target = port.targetPort || port.number;
   // A selected workload may have a port of its own.
-  if (workloadSelector !== undefined) return port.targetPort ? [target] : [];
-  if (endpoints.length === 0) return [target];
-  return endpoints.filter(({ address }) => !address.startsWith("unix://"))
-    .map(({ ports }) => Object.hasOwn(ports, port.name) ? ports[port.name]! : target);
+  if (workloadSelector !== undefined) return port.targetPort ? [port.targetPort] : [];
+  if (endpoints.length === 0) return [dialledPort(port)];
+  return endpoints.filter(hasPorts).map(({ ports }) => dialledPort(port, ports));
+}
+
+export function hasPorts({ address }: Pick<Endpoint, "address">): boolean {
+  return !address.startsWith("unix://");
+}
+
+/** Returns the port that proxies connect to at an endpoint that has the ports `own`. */
+export function dialledPort(port: ServicePort, own: Endpoint["ports"] = {}): number {
+  return Object.hasOwn(own, port.name) ? own[port.name]! : port.targetPort || port.number;
+}
+
+/** A static service stays the site's own while it has no endpoint. */
+export function hasOwnBackends({ endpoints, resolution }: Backends): boolean {
+  return endpoints.length > 0 || resolution === "STATIC";
 }
 
 /**
- * A site's own gRPC servers commonly use these numbers without TLS, or for proxyless clients, which
- * encrypt by themselves.
+ * Whether the number `dialled` shows that the backend of `port` expects TLS. A site's own gRPC
+ * servers commonly use these numbers without TLS, or for proxyless clients, which encrypt by
+ * themselves.
  */
-function mayBePlainGrpc(port: ServicePort, dialled: number, backends: Backends): boolean {
-  if (port.protocol.toUpperCase() !== "GRPC") return false;
-  // A static service stays the site's own while it has no endpoint.
-  const isOwn = backends.endpoints.length > 0 || backends.resolution === "STATIC";
-  return dialled === 8443 || (dialled === port.number && isOwn);
+export function isHttpsPort(port: DialledPort, dialled: number, isOwnBackend: boolean): boolean {
+  if (port.protocol.toUpperCase() !== "GRPC") return HTTPS_PORTS.includes(dialled);
+  return dialled === HTTPS_PORT && !(port.number === HTTPS_PORT && isOwnBackend);
+}
+
+/**
+ * Whether a plain HTTP port leads to a port that expects TLS, at an endpoint that has the ports
+ * `own`. Protocols must be in upper case.
+ */
+export function expectsTls(
+  port: ServicePort,
+  own: Endpoint["ports"],
+  { ports, hasOwnBackends, tlsCheckPort }: TlsEvidence,
+): boolean {
+  if (!isPlainHttp(port)) return false;
+  const dialled = dialledPort(port, own);
+  if (isHttpsPort(port, dialled, hasOwnBackends)) return true;
+  // The callers of a gRPC port may be proxyless, and encrypt as its health check does.
+  if (port.protocol === "GRPC") return false;
+  const checked = ports.find(({ number }) => number === tlsCheckPort);
+  if (dialled === (checked === undefined ? tlsCheckPort : dialledPort(checked, own))) return true;
+  return ports.some((other) => callerEncrypts(other) && dialledPort(other, own) === dialled);
+}
+
+/** Whether {@link expectsTls} holds for any port and endpoint, or for the host if there is none. */
+export function leadsToTls(endpoints: Backends["endpoints"], evidence: TlsEvidence): boolean {
+  return evidence.ports.some((port) =>
+    endpoints.length === 0
+      ? expectsTls(port, {}, evidence)
+      : endpoints.some((one) => hasPorts(one) && expectsTls(port, one.ports, evidence))
+  );
+}
+
+/** Returns {@link TlsEvidence.tlsCheckPort}. */
+export function tlsCheckPortOf(
+  { ports, healthCheck }: Pick<Service, "ports" | "healthCheck">,
+): number | undefined {
+  if (healthCheck?.tls === undefined) return undefined;
+  const { port } = healthCheck;
+  return typeof port === "number" ? port : ports.find(({ name }) => name === port)?.number;
 }
 
 /** Returns what cannot work on a port. `isOriginated` says whether the caller's proxy encrypts. */

@@ -4,7 +4,15 @@
  */
 import { CONNECT_TIMEOUTS } from "../../base/model/caller.ts";
 import { isOriginated } from "../../base/model/origination.ts";
-import { backendOf, callerEncrypts, HTTPS_PORT, tlsMismatchOf } from "../../base/model/port_tls.ts";
+import {
+  backendOf,
+  callerEncrypts,
+  hasOwnBackends,
+  HTTPS_PORT,
+  leadsToTls,
+  tlsCheckPortOf,
+  tlsMismatchOf,
+} from "../../base/model/port_tls.ts";
 import type { Service } from "../../base/model/service.ts";
 import { trafficKeysOf } from "../../base/model/traffic_keys.ts";
 import { cachedByIdentity } from "../../base/util/cached_by_identity.ts";
@@ -18,7 +26,7 @@ export const scopeOf = cachedByIdentity(({ service }: LoadedService): AnalysisSc
   // Its policy may have any of the settings that the other keys do.
   if (service.trafficPolicy !== undefined) return "own";
   const isSuspect = hasTlsMismatch(service) || lacksHttpsPort(service) || namesFile(service) ||
-    hasShortTimeout(service) || service.subjectAltNames.length > 0;
+    hasShortTimeout(service) || lacksTls(service) || service.subjectAltNames.length > 0;
   return isSuspect ? "own" : "none";
 });
 
@@ -39,6 +47,13 @@ function hasTlsMismatch(service: Service): boolean {
     const isEncrypted = isOriginated(service.tls) && !callerEncrypts(port);
     return tlsMismatchOf(dialled, isEncrypted) !== undefined;
   });
+}
+
+function lacksTls(service: Service): boolean {
+  if (isOriginated(service.tls)) return false;
+  const { ports, endpoints } = service;
+  const tlsCheckPort = tlsCheckPortOf(service);
+  return leadsToTls(endpoints, { ports, hasOwnBackends: hasOwnBackends(service), tlsCheckPort });
 }
 
 function namesFile({ tls }: Service): boolean {

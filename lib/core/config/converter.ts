@@ -10,6 +10,7 @@ import type {
   ObjectClaims,
   OwnRoutes,
   ServiceFinding,
+  ServiceTraits,
 } from "../../base/model/conversion.ts";
 import type { Finding } from "../../base/model/finding.ts";
 import type { Resource } from "../../base/model/resource.ts";
@@ -65,10 +66,7 @@ export interface AnyObject {
   readonly resource: Resource;
   /** The file of a manifest. A generated object has none. */
   readonly file?: string;
-  /** Set for the ServiceEntry of a service with a health check. */
-  readonly isChecked?: true;
-  /** Set for the ServiceEntry of a service that says `tls: false`. */
-  readonly allowsPlaintext?: true;
+  readonly traits?: ServiceTraits;
 }
 
 /** A service or manifest object that claims a name and hosts. */

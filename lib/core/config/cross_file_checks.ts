@@ -5,6 +5,7 @@ import { movedServiceOf } from "../../base/model/cluster_move.ts";
 import type { AnalysisFinding, EntryOutline, ServiceFinding } from "../../base/model/conversion.ts";
 import { kindByName } from "../../base/model/kind.ts";
 import { isOriginated } from "../../base/model/origination.ts";
+import { tlsCheckPortOf } from "../../base/model/port_tls.ts";
 import type { Settings } from "../../base/model/settings.ts";
 import { hasOnlyTunnels } from "../../base/model/tunnelled.ts";
 import { cachedByIdentity } from "../../base/util/cached_by_identity.ts";
@@ -111,17 +112,25 @@ function checkSinksGetTls(
 }
 
 /** Adds what a ServiceEntry does not show of its service. */
-const generatedBy = cachedByIdentity((
-  { resources, summary: { healthCheck, allowsPlaintext, toCluster } }: LoadedService,
-): readonly AnyObject[] => {
-  if (healthCheck === undefined && !allowsPlaintext && !toCluster) return resources;
-  return resources.map((one, index) => {
-    if (one.kind !== "ServiceEntry") return one;
-    // The first entry of a moving service stands for its pods, which Kubernetes checks.
-    const isChecked = healthCheck !== undefined || (index === 0 && Boolean(toCluster));
-    return { ...one, ...(isChecked && { isChecked }), ...(allowsPlaintext && { allowsPlaintext }) };
-  });
-});
+const generatedBy = cachedByIdentity(
+  ({ resources, summary }: LoadedService): readonly AnyObject[] => {
+    const { healthCheck, allowsPlaintext, toCluster } = summary;
+    if (healthCheck === undefined && !allowsPlaintext && toCluster === undefined) return resources;
+    const tlsCheckPort = tlsCheckPortOf(summary);
+    return resources.map((one, index) => {
+      if (one.kind !== "ServiceEntry") return one;
+      // The first entry of a moving service stands for its pods, which Kubernetes checks.
+      const isChecked = healthCheck !== undefined || (index === 0 && Boolean(toCluster));
+      const traits = {
+        ...(isChecked && { isChecked }),
+        ...(allowsPlaintext && { allowsPlaintext }),
+        ...(toCluster !== undefined && { isMoving: true as const }),
+        ...(tlsCheckPort !== undefined && { tlsCheckPort }),
+      };
+      return { ...one, traits };
+    });
+  },
+);
 
 const objectsOf = cachedConcat<AnyObject>(({ services, manifests }) => [
   ...services.flatMap(generatedBy),

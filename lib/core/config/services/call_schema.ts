@@ -40,6 +40,9 @@ const tlsMapping = mapping({
 }, { elsewhere: FOREIGN_TLS_KEYS });
 
 function tlsAdvice(value: unknown): string {
+  if (/^(?:n|no|off|false|0|none|disabled?|plaintext)$/i.test(String(value))) {
+    return "write `tls: false`";
+  }
   const mode = TLS_MODES.find((one) => one === String(value).toUpperCase());
   return mode === undefined
     ? "write `tls: true`, or a mapping such as `tls: { sni: api.example.org }`"

@@ -80,8 +80,9 @@ function* checkPorts({ ports }: Service): Iterable<Problem> {
       yield excluded(["ports", index], subject, "Istio does not route UDP", "remove the port");
     } else if (callerEncrypts(port)) {
       const cause = "its route would close the connections that use a short name or an address";
+      const target = port.targetPort === undefined ? "" : `:${port.targetPort}`;
       const remedy =
-        `write \`${port.number}/TCP\`, and give the Service's port \`appProtocol: tcp\``;
+        `write \`${port.number}${target}/TCP\`, and give the Service's port \`appProtocol: tcp\``;
       yield excluded(["ports", index], subject, cause, remedy);
     }
   }

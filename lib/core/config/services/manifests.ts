@@ -18,6 +18,7 @@ import type { Path } from "../../../base/util/value_path.ts";
 import {
   type ItemProblem,
   MAX_INVALID,
+  type Problem,
   problem,
   tooManyErrors,
   type WithPath,
@@ -28,7 +29,7 @@ import { withManifestVariables } from "./literal_variables.ts";
 import { expandNames, MANIFEST_FIELDS } from "../settings/expand_names.ts";
 import type { Environment } from "../settings/expand.ts";
 import { checkTunnelAnnotation, checkTunnelLookalikes } from "./tunnel_annotation.ts";
-import { checkRuleTlsModes } from "./tls_modes.ts";
+import { checkRuleTlsModes, checkTlsAnnotation } from "./tls_modes.ts";
 import { recordResource } from "./records.ts";
 
 /** A valid object, ready to publish. */
@@ -180,6 +181,12 @@ interface Rejected {
   readonly subject: string;
 }
 
+/** The checks of what a file says. A stored object that fails them stays until it is corrected. */
+const WRITTEN_CHECKS: { readonly [Kind in KindName]?: (object: Document) => Problem[] } = {
+  ServiceEntry: ({ metadata }) => checkTlsAnnotation(metadata),
+  DestinationRule: ({ spec }) => checkRuleTlsModes(spec),
+};
+
 /** `source` is the object's source key. */
 function readManifest(
   written: Document,
@@ -187,8 +194,8 @@ function readManifest(
   context: ManifestsContext,
 ): LoadedManifest | Rejected {
   const read = (source.includes("$") ? loadWithVariables : loadManifest)(written, context);
-  if ("problems" in read || read.kind !== "DestinationRule") return read;
-  const problems = checkRuleTlsModes(written["spec"]);
+  if ("problems" in read) return read;
+  const problems = WRITTEN_CHECKS[read.kind]?.(written) ?? [];
   return problems.length === 0 ? read : { problems, subject: read.name };
 }
 

@@ -2,7 +2,9 @@
  * Refuses TLS settings without a mode, with which Istio sends plaintext. Only what a file says is
  * checked: a stored service that has such settings must stay in effect until its file is corrected.
  */
+import { TLS_ANNOTATION } from "../../../base/model/port_tls.ts";
 import type { TrafficSettings } from "../../../base/model/service.ts";
+import { isMapping } from "../../../base/util/is_mapping.ts";
 import type { Path } from "../../../base/util/value_path.ts";
 import type { DestinationRule } from "../../../base/wire/istio.ts";
 import { readIstioJson } from "../../../base/wire/istio_json.ts";
@@ -33,6 +35,19 @@ export function checkRuleTlsModes(spec: unknown): Problem[] {
   ];
 }
 
+/** Checks the metadata of a ServiceEntry. No annotation turns TLS on, although `true` suggests so. */
+export function checkTlsAnnotation(metadata: unknown): Problem[] {
+  const annotations = isMapping(metadata) ? metadata["annotations"] : undefined;
+  const value = isMapping(annotations) ? annotations[TLS_ANNOTATION] : undefined;
+  if (value === undefined || value === "false") return [];
+  return [problem(
+    "config/value",
+    ["metadata", "annotations", TLS_ANNOTATION],
+    `the annotation ${TLS_ANNOTATION} can only be "false"`,
+    'remove it, and encrypt with a DestinationRule; or write "false" if none is needed',
+  )];
+}
+
 function missingModes(
   policy: WrittenPolicy | undefined,
   parent: Path,
@@ -41,12 +56,13 @@ function missingModes(
   if (policy === undefined) return [];
   return [...settingsIn(policy)]
     .filter(([, { tls }]) => tls !== undefined && tls.mode === undefined && needsMode(tls))
-    .map(([path]) =>
+    .map(([path, { tls }]) =>
       problem(
         "pinnace/policy-tls-mode",
         [...parent, "trafficPolicy", ...path, "tls"],
         "requests would not be encrypted, because `tls` in a `trafficPolicy` defaults to mode DISABLE",
-        "add `mode: SIMPLE`, or write `mode: DISABLE` if plaintext is intended",
+        `add \`mode: ${tls!.clientCertificate ? "MUTUAL" : "SIMPLE"}\`, ` +
+          "or remove `tls` if plaintext is intended",
       )
     );
 }

@@ -1,6 +1,6 @@
 /** Runs checks across all objects, like those of `istioctl analyze` that need no cluster. */
 import { isDeepStrictEqual } from "node:util";
-import type { AnalysisFinding } from "../../../base/model/conversion.ts";
+import type { AnalysisFinding, ServiceTraits } from "../../../base/model/conversion.ts";
 import type { Finding } from "../../../base/model/finding.ts";
 import type { Resource } from "../../../base/model/resource.ts";
 import type { KindName } from "../../../base/wire/istio.ts";
@@ -14,6 +14,7 @@ import { type Facts, fullName } from "./facts.ts";
 import { factsOf } from "./read_facts.ts";
 import { REFERENCE_RULES } from "./references.ts";
 import { GATEWAY_ROUTE_RULES } from "./gateway_routes.ts";
+import { PLAINTEXT_RULE } from "./plaintext_rule.ts";
 import { POLICY_RIVAL_RULES } from "./policy_rivals.ts";
 import { TLS_RULES } from "./tls_ports.ts";
 import { WILDCARD_ROUTE_RULE } from "./wildcard_routes.ts";
@@ -27,13 +28,11 @@ export interface AnalysisInput {
   readonly resource: Resource;
   /** The file of a manifest. A generated object has none. */
   readonly file?: string;
-  /** Set for the ServiceEntry of a service with a health check. */
-  readonly isChecked?: true;
-  /** Set for the ServiceEntry of a service that says `tls: false`. */
-  readonly allowsPlaintext?: true;
+  readonly traits?: ServiceTraits;
 }
 
 const CALL_RULES: readonly AnalysisRule[] = [
+  PLAINTEXT_RULE,
   ...TLS_RULES,
   ...CALL_HAZARD_RULES,
   HIDDEN_WILDCARD_RULE,
@@ -111,10 +110,9 @@ export class Analysis {
 }
 
 function readFacts(object: AnalysisInput, context: AnalysisContext): Facts {
-  const { kind, resource, file, isChecked, allowsPlaintext } = object;
-  const facts = factsOf(kind, resource, context);
-  if (file !== undefined) return { ...facts, isManifest: true };
-  return { ...facts, ...(isChecked && { isChecked }), ...(allowsPlaintext && { allowsPlaintext }) };
+  const { kind, resource, file, traits } = object;
+  const facts = factsOf(kind, resource, context, traits);
+  return file === undefined ? facts : { ...facts, isManifest: true };
 }
 
 /** The findings of each rule about the objects that one revision receives. */

@@ -1,7 +1,14 @@
 /** Indexes the objects under analysis for the lookups that rules need. */
 import type { Caller } from "../../../base/model/caller.ts";
 import type { SuppliedHosts } from "../../../base/model/supplied_hosts.ts";
-import { type AnalysedObject, type FactContext, type Facts, fullName } from "./facts.ts";
+import { LabelledItems } from "../../../base/util/indexes/label_indexes.ts";
+import {
+  type AnalysedObject,
+  type FactContext,
+  type Facts,
+  fullName,
+  type WorkloadFacts,
+} from "./facts.ts";
 import { LabelIndex } from "./label_index.ts";
 import { PolicyIndex } from "./policy_index.ts";
 import { RouteIndex } from "./route_index.ts";
@@ -35,6 +42,7 @@ export class AnalysisIndex implements AnalysisContext {
   #policies: VisibilityIndex<Facts, PolicyGroup> | undefined;
   #precedence: PolicyIndex | undefined;
   #routes: RouteIndex | undefined;
+  #workloads: LabelledItems<WorkloadFacts> | undefined;
   #byName: ReadonlyMap<string, Facts> | undefined;
 
   constructor(all: readonly Facts[], context: AnalysisContext, unmatched: UnmatchedSelectors) {
@@ -72,6 +80,16 @@ export class AnalysisIndex implements AnalysisContext {
   /** The destinations of VirtualServices, with their callers. */
   get routes(): RouteIndex {
     return this.#routes ??= new RouteIndex(this.members);
+  }
+
+  /** The WorkloadEntries that have ports. */
+  get workloads(): LabelledItems<WorkloadFacts> {
+    if (this.#workloads !== undefined) return this.#workloads;
+    this.#workloads = new LabelledItems();
+    for (const { workload, namespace } of this.#all) {
+      if (workload !== undefined) this.#workloads.add(workload, namespace, workload.labels);
+    }
+    return this.#workloads;
   }
 
   /** VirtualServices and Gateways, by kind and `namespace/name`, separated by a space. */

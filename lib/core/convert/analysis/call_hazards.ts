@@ -10,6 +10,7 @@ import { isHttp } from "../rules/protocols.ts";
 import type { AnalysisIndex } from "./analysis_index.ts";
 import type { AnalysisRule } from "./analysis_rule.ts";
 import { type AnalysedObject, type Facts, fullName, type SettingFacts } from "./facts.ts";
+import { ANY_NAMESPACE } from "./plaintext_calls.ts";
 import { settingsAt } from "./policy_index.ts";
 import type { Flow } from "./route_index.ts";
 import { LOST_STICKINESS_RULE } from "./sticky_ports.ts";
@@ -60,9 +61,6 @@ function httpsPortEdit(at: HostPort, rule: Facts): string {
   }
   return edits.join(", and ");
 }
-
-/** Stands for a namespace that has no rules, and that no `exportTo` names. */
-const ANY_NAMESPACE = "";
 
 /** Istio mounts its own root certificate into every sidecar. */
 const FILES_IN_EVERY_SIDECAR: readonly string[] = [

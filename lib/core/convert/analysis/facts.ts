@@ -1,6 +1,7 @@
 /** The facts that analysis needs about an object: what it defines and what it refers to. */
-import type { DialledPort } from "../../../base/model/port_tls.ts";
-import type { ServiceTls } from "../../../base/model/service.ts";
+import type { ServiceTraits } from "../../../base/model/conversion.ts";
+import type { DialledPort, TlsEvidence } from "../../../base/model/port_tls.ts";
+import type { Endpoint, ServiceTls } from "../../../base/model/service.ts";
 import type { KindName } from "../../../base/wire/istio.ts";
 import type { StringMap } from "../../../base/wire/messages.ts";
 import type { Path } from "../../../base/util/value_path.ts";
@@ -29,6 +30,8 @@ export interface DestinationFact {
   readonly subset: string;
   /** The gateways that the route's matches limit it to, named as in {@link RouteFacts}. */
   readonly gateways?: readonly string[];
+  /** The callers' ports that the route's matches limit it to. */
+  readonly matchedPorts?: readonly number[];
   /** The route's timeout in milliseconds, if it retries failed connections. */
   readonly retryDeadline?: number;
 }
@@ -40,8 +43,8 @@ export interface EntryFacts {
   readonly ports: readonly PortFacts[];
   /** Whether a port has an HTTP protocol, or none, in which case HTTP is detected. */
   readonly mayServeHttp: boolean;
-  /** Set if `subjectAltNames` has a name other than a workload's identity in the mesh. */
-  readonly namesCertificate?: true;
+  /** `subjectAltNames`, if it has a name other than a workload's identity in the mesh. */
+  readonly certificateNames?: readonly string[];
   /** The hosts that the mesh's DNS resolves to an address at which only a proxy answers. */
   readonly virtualHosts: readonly string[];
   /** Set if an endpoint has a port of its own. */
@@ -54,6 +57,21 @@ export interface EntryFacts {
 export interface PortFacts extends DialledPort {
   /** `targetPort`, or else the port's number. */
   readonly target: number;
+}
+
+/** An endpoint or WorkloadEntry, without its address. */
+export interface WorkloadFacts extends Pick<Endpoint, "ports" | "labels"> {
+  /** Whether Istio's automatic mutual TLS takes it for a workload with a sidecar. */
+  readonly hasSidecar: boolean;
+}
+
+/** What the ports of a ServiceEntry lead to. */
+export interface BackendFacts extends TlsEvidence {
+  /** Its endpoints that have ports. Absent if it lists no endpoints. */
+  readonly workloads?: readonly WorkloadFacts[];
+  readonly isInMesh: boolean;
+  /** The DNS name of its endpoints, if they have exactly one. */
+  readonly serverName?: string;
 }
 
 /** Facts about a VirtualService. */
@@ -136,7 +154,7 @@ export interface GatewayFacts {
 }
 
 /** Facts about one object. Fields that do not apply to its kind are absent. */
-export interface Facts {
+export interface Facts extends ServiceTraits {
   readonly kind: KindName;
   readonly namespace: string;
   readonly name: string;
@@ -147,10 +165,10 @@ export interface Facts {
   /** Set unless the object was generated from a service, whose keys a remedy must then name. */
   readonly isManifest?: true;
   readonly entry?: EntryFacts;
-  /** Set for the ServiceEntry of a service with a health check. */
-  readonly isChecked?: true;
-  /** Set for the ServiceEntry of a service that says `tls: false`. */
-  readonly allowsPlaintext?: true;
+  /** Set for a ServiceEntry whose backends may expect TLS. */
+  readonly backends?: BackendFacts;
+  /** Set for a WorkloadEntry that has ports. */
+  readonly workload?: WorkloadFacts;
   /** A ServiceEntry's workload selector, if it has one that is not empty. */
   readonly selector?: StringMap;
   /** The labels of each endpoint of a ServiceEntry. Absent unless the spec lists all endpoints. */

@@ -1,7 +1,8 @@
 /** Extracts the facts for analysis from a resource. This runs once per resource. */
 import { isHttp } from "../rules/protocols.ts";
+import type { ServiceTraits } from "../../../base/model/conversion.ts";
 import { fullHost } from "../../../base/model/full_host.ts";
-import { backendOf } from "../../../base/model/port_tls.ts";
+import { backendOf, hasPorts, TLS_ANNOTATION } from "../../../base/model/port_tls.ts";
 import { type Resource, REVISION_LABEL } from "../../../base/model/resource.ts";
 import { TUNNEL_ANNOTATION } from "../../../base/model/tunnel.ts";
 import { type KindName, type SpecByKind, specCodec } from "../../../base/wire/istio.ts";
@@ -14,6 +15,7 @@ import {
 } from "../../../base/wire/messages.ts";
 import { legacyGatewayName } from "../rules/virtual_service/gateway_names.ts";
 import type { Path } from "../../../base/util/value_path.ts";
+import { backendFacts, certificateNamesOf, workloadFacts } from "./backend_facts.ts";
 import { retryDeadlineOf, settingFacts, virtualHostsOf } from "./call_facts.ts";
 import type {
   DestinationFact,
@@ -37,6 +39,7 @@ interface ReadContext {
   readonly qualifyHost: (host: string) => string;
   readonly labels: StringMap;
   readonly annotations: StringMap;
+  readonly traits: ServiceTraits;
 }
 
 type Readers = {
@@ -45,7 +48,10 @@ type Readers = {
 
 const READERS: Readers = {
   ServiceEntry: entryFacts,
-  WorkloadEntry: ({ labels }, context) => ({ labels: { ...labels, ...context.labels } }),
+  WorkloadEntry: (spec, context) => {
+    const labels = { ...spec.labels, ...context.labels };
+    return { labels, ...(hasPorts(spec) && { workload: workloadFacts({ ...spec, labels }) }) };
+  },
   WorkloadGroup: ({ metadata, template }) => ({
     labels: { ...metadata?.labels, ...template?.labels },
   }),
@@ -74,7 +80,12 @@ const READERS: Readers = {
 };
 
 /** Decodes an `istio.mcp.v1alpha1.Resource` of the given kind and returns its facts. */
-export function factsOf(kind: KindName, resource: Resource, { domain }: FactContext): Facts {
+export function factsOf(
+  kind: KindName,
+  resource: Resource,
+  { domain }: FactContext,
+  traits: ServiceTraits = {},
+): Facts {
   const slash = resource.name.indexOf("/");
   const namespace = resource.name.slice(0, slash);
   const identity = { kind, namespace, name: resource.name.slice(slash + 1) };
@@ -87,6 +98,7 @@ export function factsOf(kind: KindName, resource: Resource, { domain }: FactCont
     qualifyHost: (host) => fullHost(host, namespace, domain),
     labels: metadata?.labels ?? {},
     annotations: metadata?.annotations ?? {},
+    traits,
   };
   const revision = context.labels[REVISION_LABEL];
   return {
@@ -161,13 +173,18 @@ function routeFacts(spec: istio.VirtualService, context: ReadContext): RouteFact
   };
 }
 
-function entryFacts(spec: istio.ServiceEntry, { labels, annotations }: ReadContext): SpecFacts {
+function entryFacts(
+  spec: istio.ServiceEntry,
+  { labels, annotations, traits }: ReadContext,
+): SpecFacts {
   const { hosts, ports, exportTo, workloadSelector, endpoints, resolution } = spec;
   // Without listed endpoints their labels are unknown: they come from DNS or from other objects.
   const isListed = workloadSelector === undefined &&
     endpoints.length > 0 &&
     (resolution === "STATIC" || resolution === "DNS");
   const selector = workloadSelector?.labels ?? {};
+  const certificateNames = certificateNamesOf(spec);
+  const backends = backendFacts(spec, traits.tlsCheckPort);
   const entry = {
     hosts: hosts.map((host) => host.toLowerCase()),
     ports: ports.map((port) => ({
@@ -176,8 +193,7 @@ function entryFacts(spec: istio.ServiceEntry, { labels, annotations }: ReadConte
       target: port.targetPort || port.number,
       backend: backendOf(port, spec),
     })),
-    ...(spec.subjectAltNames.some((name) => !name.startsWith("spiffe://")) &&
-      { namesCertificate: true as const }),
+    ...(certificateNames && { certificateNames }),
     mayServeHttp: ports.some(({ protocol }) => protocol === "" || isHttp(protocol)),
     virtualHosts: virtualHostsOf(spec, labels),
     ...(endpoints.some((one) => Object.keys(one.ports).length > 0) &&
@@ -185,8 +201,11 @@ function entryFacts(spec: istio.ServiceEntry, { labels, annotations }: ReadConte
     ...(annotations[TUNNEL_ANNOTATION] === "false" && { avoidsTunnel: true as const }),
   };
   return {
+    ...traits,
     exportTo,
     entry,
+    ...(backends && { backends }),
+    ...(annotations[TLS_ANNOTATION] === "false" && { allowsPlaintext: true }),
     ...(Object.keys(selector).length === 0 ? {} : { selector }),
     ...(isListed ? { endpoints: endpoints.map(({ labels }) => labels) } : {}),
   };
@@ -200,16 +219,21 @@ function qualifyGateway(gateway: string, { namespace }: ReadContext): string {
   return legacyGatewayName([gateway])?.replacement ?? `${namespace}/${gateway}`;
 }
 
-/** Adds the gateways of a route's matches to its targets, if every match names some. */
+/** Adds the gateways and the ports of a route's matches to its targets, if every match names some. */
 function limitedBy(
-  matches: readonly { readonly gateways: readonly string[] }[],
+  matches: readonly { readonly gateways: readonly string[]; readonly port: number }[],
   targets: DestinationFact[],
   context: ReadContext,
 ): DestinationFact[] {
-  if (matches.length === 0 || matches.some(({ gateways }) => gateways.length === 0)) return targets;
+  if (matches.length === 0) return targets;
   const named = new Set(matches.flatMap(({ gateways }) => gateways));
   const gateways = Array.from(named, (gateway) => qualifyGateway(gateway, context));
-  return targets.map((target) => ({ ...target, gateways }));
+  const matchedPorts = [...new Set(matches.map(({ port }) => port))];
+  const limits = {
+    ...(matches.every((match) => match.gateways.length > 0) && { gateways }),
+    ...(!matchedPorts.includes(0) && { matchedPorts }),
+  };
+  return targets.map((target) => ({ ...target, ...limits }));
 }
 
 function httpTargets(http: istio.HTTPRoute, path: Path, context: ReadContext): DestinationFact[] {

@@ -1,7 +1,6 @@
 /** Rules that compare a port's protocol and number with the TLS settings that apply to it. */
 import {
   callerEncrypts,
-  hasHttpsBackend,
   HTTP_PORT,
   HTTPS_PORT,
   isPlainHttp,
@@ -11,17 +10,15 @@ import {
 import { quote } from "../rules/names.ts";
 import type { Path } from "../../../base/util/value_path.ts";
 import type { AnalysisIndex } from "./analysis_index.ts";
-import { type AnalysisRule, isInternalHost, type ReportProblem } from "./analysis_rule.ts";
+import { type AnalysisRule, isInternalHost } from "./analysis_rule.ts";
 import {
   type AnalysedObject,
   type Encryption,
-  type EntryFacts,
   type Facts,
   fullName,
   type PortFacts,
 } from "./facts.ts";
 import { encryptionAt, ROOT_NAMESPACE } from "./policy_index.ts";
-import { type Flow, MESH, namespacesOfGateway } from "./route_index.ts";
 
 /** A port on one host of a ServiceEntry. */
 export interface HostPort {
@@ -31,13 +28,14 @@ export interface HostPort {
 }
 
 /** A DestinationRule that applies to a port for the clients in one namespace. */
-interface Applied {
+export interface Applied {
   readonly rule: AnalysedObject;
   readonly client: string;
+  readonly subset: string;
   readonly encryption: Encryption | undefined;
 }
 
-function appliedRules(
+export function appliedRules(
   { precedence, routes }: AnalysisIndex,
   { service, host, port }: HostPort,
   clients: readonly string[] = precedence.clientsOf(host, service),
@@ -46,25 +44,11 @@ function appliedRules(
   return clients.flatMap((client) =>
     precedence.rulesFor(host, service.namespace, client).flatMap((rule) =>
       subsets.map((subset) => {
-        return { rule, client, encryption: encryptionAt(rule.facts.policy!, port.number, subset) };
+        const encryption = encryptionAt(rule.facts.policy!, port.number, subset);
+        return { rule, client, subset, encryption };
       })
     )
   );
-}
-
-/** Whether a rule encrypts for some clients, or says of this very host that it takes plaintext. */
-function isSettled(applied: readonly Applied[], host: string): boolean {
-  return applied.some(({ rule, encryption }) =>
-    encryption === "disabled" ? rule.facts.policy!.host.text === host : encryption !== undefined
-  );
-}
-
-/** Whether callers reach a port without any rule that encrypts their requests. */
-function staysPlaintext(objects: AnalysisIndex, at: HostPort): boolean {
-  return !at.service.allowsPlaintext &&
-    objects.precedence.clientsOf(at.host, at.service).length > 0 &&
-    !objects.routes.isBypassed(at.host, at.port.number) &&
-    !isSettled(appliedRules(objects, at), at.host);
 }
 
 /**
@@ -73,92 +57,19 @@ function staysPlaintext(objects: AnalysisIndex, at: HostPort): boolean {
  */
 export function checkPorts(
   { members }: AnalysisIndex,
-  isSuspect: (port: PortFacts, entry: EntryFacts) => boolean,
+  isSuspect: (port: PortFacts, service: Facts) => boolean,
   check: (at: HostPort, member: AnalysedObject, path: Path) => boolean,
 ): void {
   for (const member of members) {
     const service = member.facts;
     service.entry?.ports.forEach((port, index) => {
-      if (!isSuspect(port, service.entry!)) return;
+      if (!isSuspect(port, service)) return;
       service.entry!.hosts.some((host) => check({ service, host, port }, member, ["ports", index]));
     });
   }
 }
 
 const READS: AnalysisRule["reads"] = ["entry", "policy", "route", "gateway"];
-
-export const PLAINTEXT_RULE: AnalysisRule = {
-  id: "pinnace/plaintext-to-https",
-  severity: "error",
-  reads: [...READS, "allowsPlaintext"],
-  check: (objects, report) => {
-    const isSuspect = (port: PortFacts, { namesCertificate }: EntryFacts): boolean =>
-      tlsMismatchOf(port, false) === "plaintext" ||
-      (namesCertificate === true && !callerEncrypts(port) &&
-        port.protocol !== "UDP");
-    checkPorts(objects, isSuspect, (at, member, path) => {
-      if (!staysPlaintext(objects, at)) return false;
-      report(member, () => ({ path, ...describePlaintext(objects, at) }));
-      return true;
-    });
-    for (const flow of objects.routes.flows) checkHttpRoute(objects, flow, report);
-  },
-};
-
-function describePlaintext(objects: AnalysisIndex, at: HostPort) {
-  const { service, host, port } = at;
-  const what = `calls to ${quote(host)} in plaintext to port ${port.backend ?? port.target}`;
-  const message = service.entry!.namesCertificate
-    ? `sidecars would send ${what}, because \`subjectAltNames\` makes only a directly served Envoy encrypt`
-    : `proxies would send ${what}, which expects HTTPS, and expose any credentials`;
-  const ifOwn = port.number === port.backend && hasHttpsBackend(port)
-    ? `; if callers encrypt by themselves, ${protocolEdit(at, "HTTPS")} instead`
-    : "";
-  const https = port.backend === HTTPS_PORT ? andHttpsPort(objects, at) : "";
-  const ifMeant = `; if the backend takes plaintext there, ${
-    service.isManifest ? "write `mode: DISABLE` in that rule" : "write `tls: false`"
-  }`;
-  return { message, hint: originateEdit(objects, at) + https + ifOwn + ifMeant };
-}
-
-/** Checks an `http` route that leads to another port or host, or that belongs to a gateway. */
-function checkHttpRoute(objects: AnalysisIndex, flow: Flow, report: ReportProblem): void {
-  const { member, target, gateway, isDirect } = flow;
-  const at = target.path[0] === "http" && !isDirect ? destinationOf(objects, flow) : undefined;
-  if (at === undefined || !(callerEncrypts(at.port) || hasHttpsBackend(at.port))) return;
-  // Plaintext is meant, or the port has a finding of its own.
-  if (isPlainHttp(at.port) && (at.service.allowsPlaintext || staysPlaintext(objects, at))) return;
-  const clients = gateway === MESH
-    ? objects.precedence.clientsOf(at.host, at.service)
-    : namespacesOfGateway(gateway, objects.byName);
-  if (clients.length === 0) return;
-  if (isSettled(appliedRules(objects, at, clients, [target.subset]), at.host)) return;
-  report(member, () => ({
-    path: target.path,
-    message: `${gateway === MESH ? "sidecars" : `Gateway ${gateway}`} would send the requests ` +
-      `of this route in plaintext to port ${at.port.number} of ${
-        quote(at.host)
-      }, which expects TLS`,
-    hint: isPlainHttp(at.port)
-      ? `make the DestinationRule that encrypts them apply to ${
-        gateway === MESH ? "this route" : clients[0]
-      }: ` +
-        "put it in the service's namespace, without `exportTo`, and set `tls` for all subsets"
-      : `for ${fullName(at.service)}, ${protocolEdit(at, "HTTP")} and ${
-        originateEdit(objects, at)
-      }`,
-  }));
-}
-
-/** Returns the port that a route leads to: the one that it names, or the service's only one. */
-function destinationOf({ entries }: AnalysisIndex, { member, target }: Flow): HostPort | undefined {
-  const { host, port: number } = target;
-  const service = entries.visibleFrom(host, member.facts.namespace)[0]?.first;
-  // The rules for a host under a wildcard entry are those of the wildcard.
-  if (service === undefined || !service.entry!.hosts.includes(host)) return undefined;
-  const ports = service.entry!.ports.filter((one) => (number ?? one.number) === one.number);
-  return ports.length === 1 ? { service, host, port: ports[0]! } : undefined;
-}
 
 /** Returns a rule that originates TLS for ordinary clients, and not only for a gateway. */
 export function originatingRule(objects: AnalysisIndex, at: HostPort): AnalysedObject | undefined {
@@ -200,7 +111,9 @@ function tlsPath({ policy }: Facts, { number }: PortFacts): Path {
 function plaintextPortsEdit(at: HostPort): string {
   const plain = at.service.entry!.ports.find((port) => !callerEncrypts(port));
   if (plain !== undefined) {
-    return `set \`tls\` only for the plaintext ports: \`${portSettings(at.host, plain)}\``;
+    return `set \`tls\` only for the plaintext ports: \`${
+      portSettings({ ...at, port: plain }, at.host)
+    }\``;
   }
   const protocol = at.port.protocol === "HTTPS" ? "HTTP" : "TCP";
   return `remove the rule's \`tls\`; if callers send plaintext, ${protocolEdit(at, protocol)} ` +
@@ -263,7 +176,7 @@ export function losesHttpsPort(objects: AnalysisIndex, { service, host }: HostPo
 }
 
 /** Continues a remedy that leads to TLS on port 443, which would otherwise get a finding of its own. */
-function andHttpsPort(objects: AnalysisIndex, at: HostPort): string {
+export function andHttpsPort(objects: AnalysisIndex, at: HostPort): string {
   if (!losesHttpsPort(objects, at)) return "";
   return `, and add the port \`${httpsPortOf(at)}\` for callers that use https://`;
 }
@@ -278,29 +191,26 @@ export function httpsPortOf({ service, host }: HostPort): string {
 }
 
 /** Says how to give a port another protocol. */
-function protocolEdit({ service, port }: HostPort, protocol: string): string {
+export function protocolEdit({ service, port }: HostPort, protocol: string): string {
   if (service.isManifest) return `set \`protocol: ${protocol}\``;
   const target = port.target === port.number ? "" : `:${port.target}`;
   return `write \`${port.number}${target}/${protocol}\``;
 }
 
-/** Says how to make proxies encrypt. The key `tls` is an error beside another `trafficPolicy`. */
-function originateEdit(objects: AnalysisIndex, at: HostPort): string {
-  const { service, host, port } = at;
-  const own = appliedRules(objects, at).find(({ rule: { facts: { isManifest, policy } } }) =>
-    isManifest && policy!.traffic !== undefined && policy!.host.text === host
-  );
-  if (own === undefined && !service.isManifest) return "add `tls: true` to the service";
-  const settings = portSettings(host, port);
-  return own === undefined
-    ? `add a DestinationRule with \`host: ${quote(host)}\` and \`trafficPolicy: { ${settings} }\``
-    : `add \`${settings}\` to the trafficPolicy of DestinationRule ${fullName(own.rule.facts)}`;
+/**
+ * Formats the settings that encrypt one port, for a server with the name `sni`. Without
+ * `subjectAltNames`, Istio verifies no name on a TCP port, or if `sni` is set.
+ */
+export function portSettings({ service, port }: HostPort, sni: string | undefined): string {
+  const isNamed = sni !== undefined && !sni.startsWith("*");
+  const verified = service.entry!.certificateNames?.map((name) => JSON.stringify(name)) ??
+    (isNamed ? [sni] : []);
+  const tls = [
+    "mode: SIMPLE",
+    ...isNamed ? [`sni: ${sni}`] : [],
+    ...verified.length > 0 ? [`subjectAltNames: [${verified.join(", ")}]`] : [],
+  ];
+  return `portLevelSettings: [{ port: { number: ${port.number} }, tls: { ${tls.join(", ")} } }]`;
 }
 
-/** Without `subjectAltNames`, Istio verifies no name on a TCP port, or if `sni` is set. */
-function portSettings(host: string, { number }: PortFacts): string {
-  const names = host.startsWith("*") ? "" : `, sni: ${host}, subjectAltNames: [${host}]`;
-  return `portLevelSettings: [{ port: { number: ${number} }, tls: { mode: SIMPLE${names} } }]`;
-}
-
-export const TLS_RULES: readonly AnalysisRule[] = [PLAINTEXT_RULE, tlsInsideTls, startsInPlaintext];
+export const TLS_RULES: readonly AnalysisRule[] = [tlsInsideTls, startsInPlaintext];

@@ -227,7 +227,8 @@ Deno.test("hazards: a CA credential, a proxy's port and a missing value", async 
     [service("80/HTTP", "endpoints: [{ address: undefined }]"), "remove the endpoint"],
   ]);
   await assertSilent([
-    service(port) + rule(`${credential}, workloadSelector: { matchLabels: { a: b } }`),
+    service(port, "trafficPolicy: { tls: { mode: SIMPLE } }") +
+    rule(`${credential}, workloadSelector: { matchLabels: { a: b } }`),
     service("3128/TCP"),
     service("80/HTTP", "endpoints: [none.example, nonesuch]"),
   ]);

@@ -40,8 +40,9 @@ Deno.test("provider warnings: plaintext to an HTTPS port", async () => {
     [service("80:8443/HTTPS") + EDGE + ingress(to(80)), "write `80:8443/HTTP` and add `tls: true`"],
     [
       service("80:8443/HTTP") + rule(`${SIMPLE}, exportTo: [.]`) + EDGE + ingress(to()),
-      "apply to istio-system",
+      'write `exportTo: ["*"]` in DestinationRule shop/own',
     ],
+    [service("80:8443/HTTP") + rule(SIMPLE, "client"), "a DestinationRule in namespace shop"],
     [
       service("80/HTTP, 443/HTTPS") +
       manifest("VirtualService", `hosts: [${HOST}], http: [{ ${to(443)} }]`),
@@ -129,7 +130,7 @@ Deno.test("provider warnings: none where the call works", async () => {
     service("443/HTTP", "endpoints: ['192.0.2.1:8080']"),
     service("80:443/HTTP, 443/HTTPS") + rule(simpleOn(80)),
     service("80:8443/HTTP") + rule(SIMPLE, "istio-system", "*.example"),
-    service("80:8443/HTTP") + rule(SIMPLE, "client"),
+    service("80:8443/HTTP", "exportTo: [client]") + rule(SIMPLE, "client"),
     service("443/HTTPS") + rule("trafficPolicy: { tls: { mode: ISTIO_MUTUAL } }"),
     service("80/HTTP, 443/HTTPS") + rule(SIMPLE) + upgrade,
     service("80:443/HTTP, 443/HTTPS") + rule(simpleOn(443)) + EDGE + egress,
@@ -151,8 +152,10 @@ Deno.test("provider warnings: a rule that replaces a generated one", async () =>
     "endpoints: [{ address: 192.0.2.1, locality: eu }, { address: 192.0.2.2, locality: us }]",
     "failover: [eu]",
   );
+  const hiding = rule(pool, "client", "*.example");
+  await assertRefuses("pinnace/plaintext-to-https", [[secure + hiding, "narrow the host"]]);
   await assertWarns("pinnace/destination-rule-rivals", [
-    [secure + rule(pool, "client", "*.example"), 'narrow the host "*.example"'],
+    [secure.replace("8443", "9443") + hiding, 'narrow the host "*.example"'],
     [
       { "p.yaml": `${secure}  exportTo: [., client]\n`, "r.yaml": rule(subsets) },
       'write `exportTo: [".","client"]`',
