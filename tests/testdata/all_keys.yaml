@@ -214,7 +214,8 @@ include:
     portHosts: false             # serve further ports only as port-NUMBER.HOST
     pool: true                   # tags never tell ports apart; default: they can
     tunnel: true                 # false sends the real addresses to a sink that has a tunnel
-    overrides: { pay-db: { protocol: TCP, port: 5432 } }  # these five keys, by service
+    labels: { istio.io/use-waypoint: none }  # of the ServiceEntries
+    overrides: { pay-db: { protocol: TCP, port: 5432 } }  # these six keys and `tls: false`, by service
     location: MESH_EXTERNAL
     grace: 5m                    # how long a missing service stays
 

@@ -17,6 +17,8 @@ import { resourceCount, type Snapshot } from "../../core/snapshot/snapshot.ts";
 import { Supervisor } from "../../base/util/supervisor.ts";
 import { shortHostDomain } from "../../base/model/full_host.ts";
 import { pluginOf } from "../../core/plugin/plugin.ts";
+import type { Facts } from "../../core/convert/analysis/facts.ts";
+import { localRulesIn, RULE_KINDS, tlsRulesAmong } from "../../sources/plugin/local_rules.ts";
 import { RunningSource } from "../../sources/plugin/running_source.ts";
 import type { Source, SourceDefaults, SourceStreams } from "../../sources/plugin/source.ts";
 import type { Finding } from "../../base/model/finding.ts";
@@ -101,7 +103,9 @@ export class SourceManager implements AsyncDisposable {
   #enrolment: Enrolment | undefined;
   #enrolmentKey: string | undefined;
   #settings: Settings | undefined;
-  #rules: Collection | undefined;
+  /** The collections of {@link RULE_KINDS} that were last published. */
+  #ruleCollections: readonly (Collection | undefined)[] = [];
+  #localRules: readonly Facts[] = [];
   #tlsTargets: readonly TlsTarget[] = [];
   #routedTags: readonly RoutedTag[] = [];
   #guardLimit = 1;
@@ -322,9 +326,11 @@ export class SourceManager implements AsyncDisposable {
 
   /** Follows the local rules that affect how registries are read. */
   published(snapshot: Snapshot): void {
-    const rules = snapshot.collections.get("DestinationRule");
-    if (rules === this.#rules || !snapshot.settings.pull.some(({ kind }) => kind)) return;
-    this.#rules = rules;
+    const collections = RULE_KINDS.map((kind) => snapshot.collections.get(kind));
+    const isSame = collections.every((one, at) => one === this.#ruleCollections[at]);
+    if (isSame || !snapshot.settings.pull.some(({ kind }) => kind)) return;
+    this.#ruleCollections = collections;
+    this.#localRules = localRulesIn(snapshot);
     this.#tlsTargets = tlsTargetsIn(snapshot);
     this.#routedTags = routedTagsIn(snapshot);
     if (this.#settings !== undefined) this.#configurePulls(this.#settings);
@@ -446,6 +452,7 @@ export class SourceManager implements AsyncDisposable {
         namespace,
         exportTo,
         tlsTargets,
+        tlsRules: tlsRulesAmong(this.#localRules, (host) => isOwn({ host })),
         routedTags,
         ...(addresses && { addresses }),
       };

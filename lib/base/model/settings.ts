@@ -105,9 +105,11 @@ export interface SourceSettings extends EntrySettings {
   readonly namespaces: readonly string[];
   /** Overrides `receive.warmup` for this source. */
   readonly warmup?: WarmupLimit;
+  /** Set if a registry's entry says `tls: false`. */
+  readonly allowsPlaintext?: true;
 }
 
-export type XdsSourceSettings = DialSettings & Omit<SourceSettings, "kind">;
+export type XdsSourceSettings = DialSettings & Omit<SourceSettings, "kind" | "allowsPlaintext">;
 
 /** The `warmup` key. 0 disables the wait. */
 export type WarmupLimit = number | "unlimited";

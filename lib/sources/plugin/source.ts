@@ -12,6 +12,7 @@ import type { LinkStatus } from "../../core/plugin/reconnect_loop.ts";
 import type { Problems } from "../../core/plugin/problem_report.ts";
 import type { SourceService, StoredService } from "./source_service.ts";
 import type { RoutedTag } from "../../core/snapshot/routed_tags.ts";
+import type { Facts } from "../../core/convert/analysis/facts.ts";
 import type { TlsTarget } from "../../core/snapshot/tls_targets.ts";
 
 /** A supplier of services besides the local files: an entry of `include`. */
@@ -52,6 +53,8 @@ export interface SourceContext extends PluginContext {
 export interface SourceDefaults
   extends Pick<DefaultSettings, "namespace" | "exportTo" | "addresses"> {
   readonly tlsTargets?: readonly TlsTarget[];
+  /** The local rules that decide which callers of the source's hosts encrypt. */
+  readonly tlsRules?: readonly Facts[];
   readonly routedTags?: readonly RoutedTag[];
 }
 

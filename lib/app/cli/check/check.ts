@@ -186,7 +186,7 @@ function contextOf(
   const views = new Assignments();
   views.update({ snapshot, changedAt: 0 });
   return {
-    ...{ folder, timeout, settings: snapshot.settings },
+    ...{ folder, timeout, settings: snapshot.settings, local: snapshot },
     clock: monotonicClock,
     resolve: resolveHost,
     askRunning: (sink) => edge.answerOf(sink),

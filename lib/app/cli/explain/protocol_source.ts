@@ -27,7 +27,9 @@ export function protocolSource(
   const by = origin.ports?.[number]?.by;
   if (by !== undefined && Object.hasOwn(PROTOCOL_SOURCES, by)) return by;
   const entry = settings.pull.find(({ url, kind }) => url === source && kind !== undefined);
-  if (entry && keysFor(entry as ServiceKeys, origin.names).protocol) return "config";
+  if (entry && keysFor(entry as Pick<ServiceKeys, "protocol">, origin.names).protocol) {
+    return "config";
+  }
   const isDeclared = protocol !== "HTTP" || endpoints.some(({ labels }) => "protocol" in labels);
   if (!isDeclared) return "default";
   return entry === undefined ? "edge" : "declared";

@@ -30,6 +30,7 @@ import { expandNames, MANIFEST_FIELDS } from "../settings/expand_names.ts";
 import type { Environment } from "../settings/expand.ts";
 import { checkTunnelAnnotation, checkTunnelLookalikes } from "./tunnel_annotation.ts";
 import { checkRuleTlsModes, checkTlsAnnotation } from "./tls_modes.ts";
+import { checkPrivateKeys } from "./private_keys.ts";
 import { recordResource } from "./records.ts";
 
 /** A valid object, ready to publish. */
@@ -185,6 +186,7 @@ interface Rejected {
 const WRITTEN_CHECKS: { readonly [Kind in KindName]?: (object: Document) => Problem[] } = {
   ServiceEntry: ({ metadata }) => checkTlsAnnotation(metadata),
   DestinationRule: ({ spec }) => checkRuleTlsModes(spec),
+  RequestAuthentication: ({ spec }) => checkPrivateKeys(spec),
 };
 
 /** `source` is the object's source key. */

@@ -14,8 +14,9 @@ import type { Service, ServicePort } from "../../../base/model/service.ts";
 import type { HealthCheckSettings } from "../../../base/model/settings.ts";
 import type { Path } from "../../../base/util/value_path.ts";
 import { type Problem, problem, warning } from "../problem.ts";
-import type { Environment } from "../settings/expand.ts";
+import { type Environment, hasReference } from "../settings/expand.ts";
 import { toModel } from "../settings/fields.ts";
+import { looksSecret } from "../settings/literal_secrets.ts";
 import { checkClientTls } from "../settings/tls.ts";
 import { checkRequestHeaders, toStatusRange } from "./health_request.ts";
 import {
@@ -118,7 +119,7 @@ export function normaliseHealth(
     : checkHealthKeys(input, AT, environment, defaults, isOriginated(service.tls));
   if (problems.some(({ severity }) => severity === "error")) return { problems };
   const own = toHealthSettings(input ?? {});
-  const settings = combine(own, defaults ?? {});
+  const settings = combine(own, defaultsFor(service, defaults ?? {}));
   const kind = kindOf(settings);
   if (kind === undefined) {
     if (input === undefined) return UNCHECKED;
@@ -164,6 +165,15 @@ export function normaliseHealth(
 
 function kindOf(settings: HealthCheckSettings): Kind | undefined {
   return KINDS.find((kind) => settings[kind] !== undefined);
+}
+
+/** A service without endpoints or a selector is checked at its host, which may be a provider's. */
+function defaultsFor(service: Service, defaults: HealthCheckSettings): HealthCheckSettings {
+  const isOwn = service.endpoints.length > 0 || service.workloadSelector !== undefined;
+  if (isOwn || defaults.headers === undefined) return defaults;
+  const harmless = Object.entries(defaults.headers)
+    .filter(([name, value]) => !looksSecret(name) && !hasReference(value));
+  return { ...defaults, headers: Object.fromEntries(harmless) };
 }
 
 /** A check of another kind inherits only the timing: the default's other keys may not suit it. */

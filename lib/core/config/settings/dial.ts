@@ -40,6 +40,8 @@ interface DialTarget {
   /** Names the server in messages. */
   readonly name: string;
   readonly address: string;
+  /** Whether the file allows plaintext. Absent if it has no way to say so, and gets a warning. */
+  readonly allowsPlaintext?: boolean;
 }
 
 /** Validates the {@link dialKeys} of the entry at `path`. */
@@ -116,10 +118,10 @@ export function checkHeaderValue(
   return [problem("config/value", at, `header ${name} must be printable ASCII`)];
 }
 
-/** Rejects a token that is configured twice, and warns if it is sent in plaintext. */
+/** Rejects a token that is configured twice, or that would be sent in plaintext. */
 function checkToken(
   input: DialInput,
-  { name, address }: DialTarget,
+  { name, address, allowsPlaintext }: DialTarget,
   path: Path,
   environment: Environment,
 ): Problem[] {
@@ -134,10 +136,14 @@ function checkToken(
     const message = "`tokenFile` sets the authorization header, which is also in `headers`";
     problems.push(problem("config/duplicate", header, message, "remove one of them"));
   }
-  if (leavesInPlaintext(input, address, environment)) {
-    problems.push(plaintextSecretWarning(`token for ${name}`, proxy, at));
+  if (allowsPlaintext || !leavesInPlaintext(input, address, environment)) return problems;
+  if (allowsPlaintext === undefined) {
+    return [...problems, plaintextSecretWarning(`token for ${name}`, proxy, at)];
   }
-  return problems;
+  const message = `the token for ${name} would be sent in plaintext`;
+  const hint =
+    `set \`tls: true\`, or write the address as http://${address} if plaintext is intended`;
+  return [...problems, problem("config/security", at, message, hint)];
 }
 
 /** Warns of other secret headers sent in plaintext. A CONNECT proxy's password always is. */

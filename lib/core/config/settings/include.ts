@@ -42,7 +42,10 @@ export const sourceKinds: Kinds<SourceSettings> = new Kinds({
   }),
   toEntry: (kind, entry) => {
     const name = entry.name ?? locationOf(String([entry[kind]].flat()[0]));
-    return { kind, url: `${kind}://${name}`, ...entry } as SourceSettings;
+    // `tls: false` is about the source's services, but the field `tls` is about its connection.
+    const { tls, ...others } = entry;
+    const keys = tls === false ? { ...others, allowsPlaintext: true } : entry;
+    return { kind, url: `${kind}://${name}`, ...keys } as SourceSettings;
   },
 });
 

@@ -39,11 +39,15 @@ export const sinkKinds: Kinds<SinkSettings> = new Kinds({
   toEntry: (kind, entry) => ({ kind, ...entry }) as SinkSettings,
 });
 
+/** Before an address, this allows a token without TLS. It is no part of the sink's name. */
+const PLAINTEXT_SCHEME = /^http:\/\//i;
+
 const longSink = mapping({
   name: sinkName.describe("Unique name in logs, metrics and status. Default: the address.")
     .optional(),
   address: address(
-    "Address of the sink. Each IP address that the host resolves to gets its own stream.",
+    "Address of the sink. Each IP address that the host resolves to gets its own stream. " +
+      "Start it with http:// to send a token to another machine without TLS.",
   ),
   ...dialKeys,
   heartbeat: duration("Idle time after which a stream is sent a keepalive.", "100ms", "1h")
@@ -51,10 +55,10 @@ const longSink = mapping({
   collections: collections("MCP collections that the sink may receive. Empty means all."),
   wave: wave.default(1),
   tunnel: sinkTunnel.optional(),
-}, { neighbours: () => sinkKinds.sections }).transform(({ name, ...sink }) => ({
-  name: name ?? sink.address,
-  ...sink,
-}))
+}, { neighbours: () => sinkKinds.sections }).transform(({ name, ...sink }) => {
+  const address = sink.address.replace(PLAINTEXT_SCHEME, "");
+  return { name: name ?? address, ...sink, address };
+})
   .transform(toModel<McpSinkSettings>());
 
 const mcpSinkSchema = shorthand(
@@ -73,9 +77,15 @@ function checkMcpSink(entry: McpSinkInput, path: Path, environment: Environment)
     return [problem("config/value", path, message, `write ${form}`)];
   }
   const sink = mcpSinkSchema.parse(entry);
+  const written = longForm(entry);
+  const allowsPlaintext = PLAINTEXT_SCHEME.test(written.address);
+  if (allowsPlaintext && sink.tls !== undefined) {
+    const message = "the address starts with http://, but `tls` is set";
+    return [problem("config/value", addressPath(entry, path), message, "remove http://")];
+  }
   return [
     ...checkAddress(sink.address, addressPath(entry, path), environment, { anyPort: false }),
-    ...checkDial(longForm(entry), sink, path, environment),
+    ...checkDial(written, { ...sink, allowsPlaintext }, path, environment),
     ...checkSinkTunnel(sink, [...path, "tunnel"]),
   ];
 }

@@ -31,6 +31,8 @@ export interface SinkAnswer {
 
 export interface DiagnosisContext {
   readonly settings: Settings;
+  /** The objects of the local files, if the command has read them. */
+  readonly local?: Snapshot;
   /** The absolute folder that relative paths start from. */
   readonly folder: string;
   readonly clock: Clock;

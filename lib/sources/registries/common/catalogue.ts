@@ -7,10 +7,16 @@ import { contentHash } from "../../../base/wire/hash.ts";
 import type { SourceService } from "../../plugin/source_service.ts";
 import { portsOf, toEntries } from "./entries.ts";
 import type { RegistryService } from "./feed.ts";
-import { describeInstances, describeSeparate, RegistryFindings } from "./findings.ts";
+import {
+  describeExposed,
+  describeInstances,
+  describeSeparate,
+  RegistryFindings,
+} from "./findings.ts";
 import { compare } from "./instances.ts";
 import { hostOf } from "./naming.ts";
 import { readOrigin } from "./origin.ts";
+import { withoutPlaintext } from "./plaintext.ts";
 import type { Port } from "./ports.ts";
 import { type EntryOptions, keysFor } from "./options.ts";
 
@@ -109,8 +115,12 @@ export class Catalogue {
     const { filter } = this.#options;
     const deselected: Slot[] = [];
     for (const name of this.#store.names()) {
-      const entry = this.#store.get(name)!;
-      const origin = readOrigin(entry.annotations);
+      const stored = this.#store.get(name)!;
+      const origin = readOrigin(stored.annotations);
+      // The rule that encrypted may be gone, and the registry may not answer for a long time.
+      const keys = keysFor(this.#options, origin?.names ?? {});
+      const entry = withoutPlaintext(stored, this.#options, keys);
+      if (entry !== stored) this.#store.set(name, entry);
       const isOurs = origin !== undefined && entry.ports.length > 0;
       const key = isOurs ? `${entry.namespace}/${origin.of ?? entry.hosts[0]}` : name;
       let slot = this.#slots.get(key);
@@ -124,11 +134,10 @@ export class Catalogue {
       }
       slot.names = [...slot.names, name];
       if (name !== key) this.#further.set(name, slot);
-      const isUnset = origin?.port !== undefined &&
-        keysFor(this.#options, origin.names).port === undefined;
-      for (const stored of portsOf([entry])) {
-        if (slot.ports.some(({ number }) => number === stored.number)) continue;
-        slot.ports = [...slot.ports, stored.isMain && isUnset ? { ...stored, isUnset } : stored];
+      const isUnset = origin?.port !== undefined && keys.port === undefined;
+      for (const port of portsOf([entry])) {
+        if (slot.ports.some(({ number }) => number === port.number)) continue;
+        slot.ports = [...slot.ports, port.isMain && isUnset ? { ...port, isUnset } : port];
       }
       this.#count(slot, slot.endpoints + (entry.endpoints?.length ?? 0));
       yield;
@@ -151,7 +160,7 @@ export class Catalogue {
     const { endpoints, endpointsPerService } = this.#limits;
     const free = Math.max(0, endpoints - this.#endpoints);
     const room = Math.min(endpointsPerService, slot.endpoints + free);
-    const { entries, problems, excess, separate, doubt } = toEntries(
+    const { entries, problems, excess, exposed, separate, doubt } = toEntries(
       service,
       hostIn(key),
       ports,
@@ -159,6 +168,7 @@ export class Catalogue {
       room,
       (host) => !this.#slots.has(`${this.#options.namespace}/${host}`),
     );
+    this.findings.plaintext.set(id, describeExposed(exposed));
     this.findings.doubts.set(id, doubt);
     this.findings.ports.set(id, describeSeparate(hostIn(key), separate));
     this.findings.instances.set(id, describeInstances(problems));

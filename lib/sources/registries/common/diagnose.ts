@@ -11,6 +11,8 @@ import {
   ok,
   warning,
 } from "../../../core/plugin/diagnosis/step.ts";
+import { tlsTargetsIn } from "../../../core/snapshot/tls_targets.ts";
+import { localRulesIn } from "../../plugin/local_rules.ts";
 import { byClaim, Catalogue, type EntryStore, hostIn } from "./catalogue.ts";
 import type { RegistrySelection, RegistryService } from "./feed.ts";
 import { type RegistryKeys, selectsService } from "./keys.ts";
@@ -48,11 +50,13 @@ export function unmatchedSteps(
 /** Describes the selected services, as a client would pass them to `sync`. */
 export function serviceSteps(
   config: RegistryKeys & SourceSettings,
-  context: Pick<DiagnosisContext, "settings">,
+  context: Pick<DiagnosisContext, "settings" | "local">,
   services: readonly RegistryService[],
   { emptyHint }: Pick<RegistrySelection, "emptyHint">,
 ): CheckStep[] {
-  const options = entryOptions(config, context.settings.defaults);
+  const { settings, local } = context;
+  const rules = local && { tlsTargets: tlsTargetsIn(local), tlsRules: localRulesIn(local) };
+  const options = entryOptions(config, { ...settings.defaults, ...rules });
   const problem = namespaceProblem(config, options);
   if (problem !== undefined) return [failed("services", problem.message, problem.hint)];
   const selected = services.filter(({ names }) => selectsService(config, names.service ?? ""));
@@ -77,7 +81,7 @@ export function serviceSteps(
   const patterns = Object.keys(config.overrides ?? {}).map((one) => one.toLowerCase());
   return [
     summary,
-    ...loopbackSteps(selected, config.tunnel !== false, context.settings),
+    ...loopbackSteps(selected, config.tunnel !== false, settings),
     ...unmatchedSteps({ services: patterns }, names, "overrides"),
     ...findings.map(({ message, hint }) => warning("services", message, hint!)),
   ];

@@ -5,14 +5,16 @@ import {
   OUT_OF_SERVICE_ANNOTATION,
   SHARED_ADDRESS_ANNOTATION,
 } from "../../../base/model/registry_annotation.ts";
+import { formatHostPort } from "../../../base/util/host_port.ts";
 import { matchesPattern } from "../../../base/util/pattern.ts";
 import { withoutTagged } from "./dubbo.ts";
 import type { SourceService } from "../../plugin/source_service.ts";
 import type { RegistryService } from "./feed.ts";
-import { isHostName, toEndpoints } from "./instances.ts";
+import { type Instance, isHostName, toEndpoints } from "./instances.ts";
 import { haveAllPorts, servingRows, shareAddress } from "./machines.ts";
 import { type EntryOptions, keysFor } from "./options.ts";
 import { type Origin, readOrigin, writeOrigin } from "./origin.ts";
+import { plaintextTest } from "./plaintext.ts";
 import type { Port } from "./ports.ts";
 import { portsOfService, type ServedPort, type ServicePorts } from "./service_ports.ts";
 import { TUNNEL_ANNOTATION } from "../../../base/model/tunnel.ts";
@@ -24,6 +26,8 @@ export interface Conversion extends Omit<ServicePorts, "ports"> {
   readonly entries: readonly SourceService[];
   /** The number of endpoints above `maxEndpoints`. */
   readonly excess: number;
+  /** The address and port of each instance that is left out because it would get plaintext. */
+  readonly exposed: readonly string[];
   /** The further ports that share the host in entries of their own, which not all clients reach. */
   readonly separate: readonly number[];
 }
@@ -51,14 +55,30 @@ export function toEntries(
     .map(({ tag }) => tag);
   let room = maxEndpoints;
   let excess = 0;
-  const parts = partsOf(host, ports, keys.portHosts === true, isFree).map((part) => {
-    const byPort = part.ports.map(({ instances }) => withoutTagged(instances, routed));
-    const all = servingRows(byPort);
-    const rows = all.slice(0, room);
-    room -= rows.length;
-    excess += all.length - rows.length;
-    return { ...part, rows, isShared: shareAddress(byPort) };
-  });
+  const exposed = new Set<string>();
+  const withoutExposed = (host: string, port: ServedPort): Instance[] => {
+    const isExposed = plaintextTest(options, keys, host, port);
+    const { kept = [], left = [] } = Object.groupBy(
+      port.instances,
+      (one) => isExposed(one.port, one.metadata) ? "left" : "kept",
+    );
+    for (const one of left) exposed.add(formatHostPort(one.address, one.port));
+    return kept;
+  };
+  // A machine keeps its other ports if one of them is left out.
+  const isWhole = keys.portHosts !== true &&
+    haveAllPorts(ports.map((port) => withoutExposed(host, port)));
+  const parts = partsOf(host, ports, { isWhole, onlyPortHosts: keys.portHosts === true }, isFree)
+    .map((part) => {
+      const byPort = part.ports.map((port) =>
+        withoutTagged(withoutExposed(part.host, port), routed)
+      );
+      const all = servingRows(byPort);
+      const rows = all.slice(0, room);
+      room -= rows.length;
+      excess += all.length - rows.length;
+      return { ...part, rows, isShared: shareAddress(byPort) };
+    });
   // Istio combines the entries of a host only if they have the same resolution.
   const usesDns = parts.some(({ rows }) => rows.some(([one]) => isHostName(one!.address)));
   const isRegistered = ports.some(({ instances }) => instances.length > 0);
@@ -92,13 +112,14 @@ export function toEntries(
         resolution: usesDns ? "DNS" : "STATIC",
         location,
         exportTo,
+        ...(keys.labels && { labels: keys.labels }),
         annotations,
         endpoints: toEndpoints(part.rows, names),
       };
     });
   const separate = parts.filter((part) => part.name !== part.host)
     .map((part) => part.ports[0]!.number);
-  return { ...remarks, entries, excess, separate };
+  return { ...remarks, entries, excess, exposed: [...exposed], separate };
 }
 
 /**
@@ -108,12 +129,10 @@ export function toEntries(
 function partsOf(
   host: string,
   ports: readonly ServedPort[],
-  onlyPortHosts: boolean,
+  { isWhole, onlyPortHosts }: { readonly isWhole: boolean; readonly onlyPortHosts: boolean },
   isFree: (host: string) => boolean,
 ): Part[] {
-  const isOne = ports[0]?.isMain && !onlyPortHosts &&
-    haveAllPorts(ports.map(({ instances }) => instances));
-  if (isOne) return [{ name: host, host, ports }];
+  if (ports[0]?.isMain && isWhole) return [{ name: host, host, ports }];
   return ports.flatMap((port) => {
     if (port.isMain) return [{ name: host, host, ports: [port] }];
     // No host ends in a number, so the names of different services differ.

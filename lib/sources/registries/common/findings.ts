@@ -65,6 +65,12 @@ export class RegistryFindings {
     "pinnace/registry-instance",
     "correct the registration; `port` applies to instances that have none",
   );
+  readonly plaintext = new FindingList(
+    "pinnace/registry-plaintext",
+    "add a DestinationRule with `tls` for its host that applies to every caller; if something " +
+      "else encrypts, or the instances take plaintext there, write " +
+      "`overrides: { NAME: { tls: false } }` in the registry's entry",
+  );
   readonly limits = new FindingList(
     "pinnace/registry-limit",
     "select fewer services, or divide them among several entries of `include`",
@@ -85,7 +91,7 @@ export class RegistryFindings {
 
   /** The lists whose findings go with the instances of their service. */
   get ofInstances(): FindingList[] {
-    return [this.collisions, this.instances, this.limits, this.ports, this.doubts];
+    return [this.collisions, this.instances, this.plaintext, this.limits, this.ports, this.doubts];
   }
 
   get #lists(): FindingList[] {
@@ -105,6 +111,12 @@ export class RegistryFindings {
 export function describeInstances(problems: readonly string[]): string | undefined {
   if (problems.length === 0) return undefined;
   return `has ${plural(problems.length, "invalid instance")}: ${listFirst(problems.toSorted(), 3)}`;
+}
+
+export function describeExposed(places: readonly string[]): string | undefined {
+  if (places.length === 0) return undefined;
+  return `is served without ${plural(places.length, "instance")}, because proxies would send ` +
+    `plaintext to a port for HTTPS: ${listFirst(places.toSorted(), 3)}`;
 }
 
 export function describeSeparate(host: string, ports: readonly number[]): string | undefined {

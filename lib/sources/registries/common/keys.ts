@@ -20,9 +20,13 @@ export interface ServiceKeys {
   readonly pool?: boolean | undefined;
   /** False sends the real addresses to a sink that has a tunnel. */
   readonly tunnel?: boolean | undefined;
+  /** False serves instances on a port for HTTPS although no local rule encrypts. */
+  readonly tls?: false | undefined;
+  /** The labels of the ServiceEntries. */
+  readonly labels?: Readonly<Record<string, string>> | undefined;
 }
 
-export interface RegistryKeys extends ServiceKeys {
+export interface RegistryKeys extends Omit<ServiceKeys, "tls"> {
   /** Patterns of service names. Empty selects all. */
   readonly services: readonly string[];
   readonly namespace: string | undefined;
@@ -31,6 +35,7 @@ export interface RegistryKeys extends ServiceKeys {
   /** By pattern of service names. */
   readonly overrides?: Readonly<Record<string, ServiceKeys>> | undefined;
   readonly location: Location;
+  /** For the connection to the registry. */
   readonly tls?: ClientTlsSettings | undefined;
   /** Milliseconds. */
   readonly grace: number;
@@ -61,7 +66,14 @@ export function registryKeys(
   { host, variables }: HostOptions,
 ): { readonly [Key in keyof RegistryKeys]-?: z.ZodType<RegistryKeys[Key]> } {
   const { z, text, rules, orEmpty, duration, portNumber, dialKeys } = tools;
+  const clientTls = dialKeys.tls.unwrap();
   const protocols = [...PROTOCOLS.keys()];
+  const allowsPlaintext = z.literal(false)
+    .describe("Serves HTTP instances on port 443 or 8443 although no DestinationRule encrypts.");
+  const tls = z.union([...clientTls.in.options, allowsPlaintext]).describe(
+    clientTls.in.description!,
+  )
+    .transform((input) => input === false ? input : clientTls.parse(input)).optional();
   const serviceKeys = {
     port: portNumber("Port that clients use. Default: the port of the first instances.").optional(),
     protocol: z.string().regex(
@@ -80,6 +92,9 @@ export function registryKeys(
       .optional(),
     portHosts: z.boolean()
       .describe("Serves each port but the first only under a host of its own, port-NUMBER.HOST.")
+      .optional(),
+    labels: z.record(z.string(), z.string())
+      .describe("Labels of the generated ServiceEntries, such as istio.io/use-waypoint.")
       .optional(),
   };
   return {
@@ -103,7 +118,16 @@ export function registryKeys(
     ).describe(`Host template. Variables: ${variables.map((one) => `{${one}}`).join(", ")}.`)
       .default(host),
     ...serviceKeys,
-    overrides: z.record(z.string().min(1), tools.mapping(serviceKeys))
+    overrides: z.record(
+      z.string().min(1),
+      tools.mapping({
+        ...serviceKeys,
+        tls: tools.advised(
+          allowsPlaintext,
+          () => "write `tls: false`, or encrypt with a DestinationRule",
+        ).optional(),
+      }),
+    )
       .refine(
         (all) => Object.keys(all).length <= MAX_OVERRIDES,
         `must have at most ${MAX_OVERRIDES} items; use * in names`,
@@ -112,7 +136,8 @@ export function registryKeys(
       .optional(),
     location: z.enum(LOCATIONS).describe("Whether the services are part of the mesh.")
       .default("MESH_EXTERNAL"),
-    tls: dialKeys.tls,
+    // `include` replaces `false` by `allowsPlaintext` before a source sees its entry.
+    tls: tls as z.ZodType<ClientTlsSettings | undefined>,
     grace: duration(
       "How long a missing service keeps its entry, and after a reconnect its endpoints.",
       "1s",

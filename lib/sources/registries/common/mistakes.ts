@@ -1,18 +1,34 @@
 /**
  * Warns of values in a registry source's configuration that are valid but probably mistaken, such
- * as a regular expression in `services`.
+ * as a regular expression in `services`, and refuses labels that no entry could have.
  */
 import { matchesAny, matchesPattern } from "../../../base/util/pattern.ts";
-import type { RegistryKeys } from "./keys.ts";
+import { LABEL_KEY_HINT, LABEL_VALUE_HINT } from "../../../core/convert/rules/labels.ts";
+import { isLabelValue, isQualifiedName, quote } from "../../../core/convert/rules/names.ts";
+import type { RegistryKeys, ServiceKeys } from "./keys.ts";
 import type { Path } from "../../../base/util/value_path.ts";
-import { type Problem, warning } from "../../../core/config/problem.ts";
+import { type Problem, problem, warning } from "../../../core/config/problem.ts";
 
 export function checkRegistryKeys(keys: RegistryKeys, entry: Path): Problem[] {
   return [
     ...checkHost(keys, entry),
     ...keys.services.flatMap((one, at) => checkPattern(one, [...entry, "services", at])),
     ...Object.keys(keys.overrides ?? {}).flatMap((one) => checkOverride(one, keys, entry)),
+    ...checkLabels(keys, entry),
+    ...Object.entries(keys.overrides ?? {})
+      .flatMap(([name, override]) => checkLabels(override, [...entry, "overrides", name])),
   ];
+}
+
+function checkLabels({ labels = {} }: Pick<ServiceKeys, "labels">, parent: Path): Problem[] {
+  return Object.entries(labels).flatMap(([key, value]) => {
+    const path = [...parent, "labels", key];
+    if (!isQualifiedName(key)) {
+      return [problem("config/value", path, `invalid label key ${quote(key)}`, LABEL_KEY_HINT)];
+    }
+    if (isLabelValue(value)) return [];
+    return [problem("config/value", path, `invalid label value ${quote(value)}`, LABEL_VALUE_HINT)];
+  });
 }
 
 function checkHost({ host }: RegistryKeys, entry: Path): Problem[] {

@@ -15,11 +15,11 @@ export interface EntryOptions
 }
 
 export function entryOptions(
-  keys: RegistryKeys,
+  keys: RegistryKeys & Pick<SourceSettings, "allowsPlaintext">,
   defaults: SourceDefaults,
   filter?: string,
 ): EntryOptions {
-  const { host, location, port, protocol, portHosts, pool, tunnel, overrides } = keys;
+  const { host, location, port, protocol, portHosts, pool, tunnel, labels, overrides } = keys;
   const namespace = keys.namespace ?? defaults.namespace;
   return {
     ...defaults,
@@ -30,6 +30,8 @@ export function entryOptions(
     portHosts,
     pool,
     tunnel,
+    labels,
+    tls: keys.allowsPlaintext ? false : undefined,
     overrides,
     namespace,
     filter,

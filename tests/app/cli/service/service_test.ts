@@ -93,7 +93,10 @@ Deno.test("service: copies what a folder names, and nothing else", () => {
     "fra/a.yaml": `${EDGE}include: ["teams/**/*.yaml", "!draft.yaml"]`,
     "fra/b.yaml": service("b"),
     "fra/check.crt": "ca",
-    "fra/teams/x/c.yaml": service("c", "healthCheck: { http: /, tls: { ca: check.crt } }"),
+    "fra/teams/x/c.yaml": service(
+      "c",
+      "healthCheck: { http: /, port: 9443, tls: { ca: check.crt } }",
+    ),
     "fra/tls/ca.crt": "ca",
   };
   machine.write({ ...needed, "fra/tls/ca.key": "key", "fra/teams/draft.yaml": service("d") });

@@ -221,3 +221,18 @@ Deno.test("healthCheck: `primary` inherits nothing, and is no default", () => {
   const asDefault = withDefault("{ http: /primary, primary: true }", keys);
   assertStringIncludes(asDefault.text, "error: `primary` cannot be a default");
 });
+
+Deno.test("healthCheck: a provider's service inherits no secret header", () => {
+  const secret = { Authorization: "Bearer ${PATH}", "X-Probe": "${PATH}" };
+  const all = { Accept: "text/plain", ...secret };
+  const headersOf = (keys: string): unknown =>
+    withDefault(`{ http: /, headers: ${JSON.stringify(all)} }`, keys).check.headers;
+  const provider = "hosts: [api.pay.example], ports: [443/HTTPS]";
+  assertEquals(headersOf(provider), { Accept: "text/plain" });
+  assertEquals(headersOf(`${provider}, healthCheck: { http: /up }`), { Accept: "text/plain" });
+  assertEquals(
+    headersOf(`${provider}, healthCheck: { headers: ${JSON.stringify(secret)} }`),
+    secret,
+  );
+  assertEquals(headersOf(`${provider}, endpoints: [192.0.2.1]`), all);
+});

@@ -145,18 +145,26 @@ Deno.test("sinks: requires an http:// proxy and never echoes its URL", () => {
   ]);
 });
 
-Deno.test("sinks: warns about a token sent in plaintext beyond loopback", () => {
-  const finding = (key: string, via = "") =>
-    `warning sinks.0.${key}: token for mesh is sent in plaintext${via} and can be intercepted`;
+Deno.test("sinks: refuses a token in plaintext beyond loopback, unless the address says http://", () => {
+  const finding = (key: string) =>
+    `error sinks.0.${key}: the token for mesh would be sent in plaintext`;
   const [file, header] = ["tokenFile: t", "headers: { authorization: '${T}' }"];
   assertEquals(wrong(sink(file)), [finding("tokenFile")]);
-  assertEquals(hints(sink(file)), ["set `tls`"]);
+  assertEquals(hints(sink(file)), [
+    "set `tls: true`, or write the address as http://mesh.example:9901 if plaintext is intended",
+  ]);
+  const plain = "http://mesh.example:9901";
+  assertEquals(wrong(sink(file, plain)), []);
+  assertEquals(normalise(`sinks: ["${plain}"]`), normalise('sinks: ["mesh.example:9901"]'));
+  assertEquals(wrong(sink(`${file}, tls: true`, plain)), [
+    "error sinks.0.address: the address starts with http://, but `tls` is set",
+  ]);
   assertEquals(wrong(sink(header), { T: "t" }), [finding("headers.authorization")]);
   assertEquals(wrong(sink("headers: { x-site: x }")), []);
   assertEquals(wrong(sink(`${file}, tls: true`)), []);
   assertEquals(wrong(sink(file, "127.0.0.1:1")), []);
   assertEquals(wrong(sink(file, "localhost:1")), []);
-  const proxied = finding("tokenFile", ", including through the proxy,");
+  const proxied = finding("tokenFile");
   assertEquals(wrong(sink(`${file}, proxy: "http://127.0.0.1:3128"`)), [proxied]);
   assertEquals(wrong(sink(`${file}, proxy: "http://proxy:3128"`, "localhost:1")), [proxied]);
   assertEquals(wrong(sink(`${file}, proxy: "http://[::1]:3128"`, "localhost:1")), []);

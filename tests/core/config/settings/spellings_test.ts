@@ -222,7 +222,7 @@ Deno.test("variables: a default cannot hold a secret", () => {
     assertStringIncludes(findings[0]!, "without a default");
   }
   const harmless = 'proxy: "http://${UNSET:-u}:${SITE}@${UNSET:-p}:1", ' +
-    'headers: { authorization: "Bearer ${UNSET:-}", x-site: "${UNSET:-fra}" }';
+    'tls: true, headers: { authorization: "Bearer ${UNSET:-}", x-site: "${UNSET:-fra}" }';
   assert(loadTyped(sink(harmless)).ok);
 });
 

@@ -75,7 +75,9 @@ Deno.test("registry protocols: a guess keeps the port, and does not divide equal
   assertEquals(routes([[on(1, 21001)], [checked, on(2, 21003)], [on(2, 21003)]]), [
     "a.test 21001/HTTPS 2:21003",
   ]);
-  assertEquals(routes([[on(1, 8442), on(1, 8443)]]), ["a.test 8442/HTTP 1:8442,1:8443"]);
+  assertEquals(routes([[on(1, 8442), on(1, 8443)]], { tls: false }), [
+    "a.test 8442/HTTP 1:8442,1:8443",
+  ]);
   assertEquals(routes([[on(1, 5432), on(2, 5433)]]), [
     "a.test 5432/TCP 1:5432,2:5433",
   ]);
