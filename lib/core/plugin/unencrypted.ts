@@ -5,9 +5,10 @@ import type { Finding } from "../../base/model/finding.ts";
 import { namespaceOf, type Resource } from "../../base/model/resource.ts";
 import { includesPort } from "../../base/model/rule_tls.ts";
 import { Multimap } from "../../base/util/indexes/multimap.ts";
+import { appliedAmong, distinctCallers } from "../convert/analysis/applied_rules.ts";
 import { coveringHosts } from "../convert/analysis/visibility_index.ts";
-import { ROOT_NAMESPACE } from "../safety/dependence.ts";
 import { referencesOfResource } from "../safety/references.ts";
+import { scoped } from "../safety/rule_policies.ts";
 import type { Collection } from "../snapshot/collection.ts";
 import { SERVICE_ENTRY } from "../snapshot/instances.ts";
 import type { Consumer } from "./consumer.ts";
@@ -70,32 +71,24 @@ const rulesByHost = cachedByIdentity((rules: Collection): Multimap<Resource> => 
   return byHost;
 });
 
-/** Returns, for each host and port of an entry, the rules that apply to it and encrypt it. */
+/** Returns, for each host, caller and port of an entry, the rules that apply to it and encrypt it. */
 function encryptingRulesOf(entry: Resource, rules: Multimap<Resource>): Resource[][] {
-  const { hosts, ports } = referencesOfResource(SERVICE_ENTRY, entry);
+  const { hosts, ports, exportTo } = referencesOfResource(SERVICE_ENTRY, entry);
+  const service = namespaceOf(entry.name);
   return hosts.flatMap((host) => {
-    const applying = rulesFor(host, namespaceOf(entry.name), rules);
-    return ports.map((port) => applying.filter((rule) => encryptsPort(rule, port)));
+    const covering = [...coveringHosts(host)].flatMap((pattern) =>
+      Array.from(
+        rules.get(pattern),
+        (rule) => scoped({ ...referencesOfResource(RULE, rule), rule }, rule.name, pattern),
+      )
+    );
+    return distinctCallers({ namespace: service, exportTo }, covering).flatMap((caller) => {
+      const applied = appliedAmong({ host, service, caller }, covering);
+      return ports.map((port) =>
+        applied.filter((one) => includesPort(one.encryptedPorts, port)).map(({ rule }) => rule)
+      );
+    });
   });
-}
-
-function encryptsPort(rule: Resource, port: number): boolean {
-  return includesPort(referencesOfResource(RULE, rule).encryptedPorts, port);
-}
-
-/**
- * Istio applies only the most specific rules. A wildcard outside the service's namespace and the
- * root namespace is about that namespace's own callers.
- * https://istio.io/latest/docs/ops/best-practices/traffic-management/#cross-namespace-configuration
- */
-function rulesFor(host: string, namespace: string, rules: Multimap<Resource>): Resource[] {
-  const reaches = ({ name }: Resource): boolean =>
-    [namespace, ROOT_NAMESPACE].includes(namespaceOf(name));
-  for (const pattern of coveringHosts(host)) {
-    const found = [...rules.get(pattern)].filter((rule) => pattern === host || reaches(rule));
-    if (found.length > 0) return found;
-  }
-  return [];
 }
 
 /** A sink does not say which rule it serves in place of a blocked one. */

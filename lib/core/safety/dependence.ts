@@ -14,6 +14,7 @@
  */
 import { type BlockCause, keyOf, type ObjectName } from "../../base/model/blocks.ts";
 import { movedServiceOf } from "../../base/model/cluster_move.ts";
+import { ROOT_NAMESPACE } from "../convert/analysis/applied_rules.ts";
 import type { References } from "./references.ts";
 import { Multimap } from "../../base/util/indexes/multimap.ts";
 import { namespaceOf } from "../../base/model/resource.ts";
@@ -30,8 +31,7 @@ export interface ObjectChange extends ObjectName {
   readonly isTakeover?: boolean;
 }
 
-/** Istio's default root namespace, whose policies apply to the whole mesh. */
-export const ROOT_NAMESPACE = "istio-system";
+export { ROOT_NAMESPACE };
 
 /** Beyond this many changed policies, selectors are not compared, which takes quadratic time. */
 const MAX_COMPARED_POLICIES = 200;

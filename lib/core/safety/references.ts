@@ -43,6 +43,7 @@ export interface ReferringSpec extends TlsRule {
   readonly selector?: { readonly matchLabels?: StringMap };
   readonly workloadSelector?: { readonly labels?: StringMap };
   readonly action?: string;
+  readonly exportTo?: readonly string[];
 }
 
 export interface References {
@@ -69,7 +70,13 @@ export interface References {
   readonly encryptedPorts: EncryptedPorts;
   /** The port numbers of a ServiceEntry. */
   readonly ports: readonly number[];
+  readonly exportTo: readonly string[];
+  /** Whether it is a DestinationRule with a `workloadSelector`. */
+  readonly isSelective: boolean;
 }
+
+/** Most objects share it, because their references are cached. */
+const TO_ALL: readonly string[] = [];
 
 export function referencesOf(
   { kind, name }: ObjectName,
@@ -125,6 +132,8 @@ export function referencesOf(
     encrypts,
     encryptedPorts: encrypts ? encryptedPortsOf(spec) : NO_ENCRYPTED_PORTS,
     ports: ports.map(({ number = 0 }) => number),
+    exportTo: spec.exportTo?.length ? spec.exportTo : TO_ALL,
+    isSelective: kind === "DestinationRule" && Boolean(spec.workloadSelector),
   };
 }
 

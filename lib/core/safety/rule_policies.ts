@@ -4,7 +4,9 @@
  */
 import { audienceOf, audiencesOverlap } from "../../base/model/audience.ts";
 import { makesCallersEncrypt } from "../../base/model/rule_tls.ts";
+import { namespaceOf } from "../../base/model/resource.ts";
 import { isMapping } from "../../base/util/is_mapping.ts";
+import type { ScopedRule } from "../convert/analysis/applied_rules.ts";
 
 export type Fields = Readonly<Record<string, unknown>>;
 
@@ -24,6 +26,15 @@ export function policiesOf(spec: object): RulePolicies {
     trafficPolicy: isMapping(trafficPolicy) ? trafficPolicy : undefined,
     subsets: Array.isArray(subsets) ? subsets.filter(isMapping) : [],
   };
+}
+
+/** Adds to a rule what `applied_rules.ts` reads. `name` is `namespace/name`. */
+export function scoped<Rule extends Pick<RulePolicies, "exportTo" | "isSelective">>(
+  rule: Rule,
+  name: string,
+  host: string,
+): Rule & ScopedRule {
+  return { ...rule, namespace: namespaceOf(name), host };
 }
 
 /**

@@ -98,9 +98,13 @@ export function explainToSource(threat: TlsThreat): BlockCause {
 }
 
 export function portsOf(entry: Resource): EntryPorts {
-  const ports = (decodeEntry(entry)?.entry.ports ?? [])
-    .map(({ number, protocol }) => ({ number, protocol: protocol.toUpperCase() }));
-  return { name: entry.name, plainPorts: plaintextPorts(ports).map(({ number }) => number) };
+  const { ports = [], exportTo = [] } = decodeEntry(entry)?.entry ?? {};
+  const declared = ports.map(({ number, protocol }) => ({
+    number,
+    protocol: protocol.toUpperCase(),
+  }));
+  const plainPorts = plaintextPorts(declared).map(({ number }) => number);
+  return { name: entry.name, exportTo, plainPorts };
 }
 
 export function asRule(rule: Resource): NamedRule {

@@ -1,11 +1,12 @@
 /** Decides for `ping` which host an endpoint is called as, and with which TLS. Does no I/O. */
 import { matchesPattern } from "../../../base/util/pattern.ts";
-import { namespaceOf } from "../../../base/model/resource.ts";
 import { listedNames, serverNames, tlsFilesOf } from "../../../base/model/origination.ts";
 import { originatedBy } from "../../../base/model/rule_tls.ts";
 import type { Service, ServiceTls } from "../../../base/model/service.ts";
 import type { ClientTlsSettings } from "../../../base/model/settings.ts";
+import { appliedToAnyCaller } from "../../../core/convert/analysis/applied_rules.ts";
 import type { TrafficObject } from "../../../core/safety/resolve/needs.ts";
+import { policiesOf, scoped } from "../../../core/safety/rule_policies.ts";
 import { type CheckTarget, hostOfCheck } from "../../health/target.ts";
 import { type Delivered, onEachPort, type ServedEndpoint } from "./destination.ts";
 import type { HandshakeFault } from "./report.ts";
@@ -125,13 +126,14 @@ function knownHost(
     .find((host) => host !== undefined);
 }
 
-/** Returns the most specific DestinationRule for all callers, preferring the service's namespace. */
+/** Returns the rule of the callers in the service's namespace, or else of any others. */
 function ruleOf(host: string, { service, rules }: Delivered): TrafficObject | undefined {
-  const matching = rules
+  const forAllPods = rules
     .filter(({ kind, spec }) => kind === "DestinationRule" && !spec.workloadSelector)
-    .filter(({ spec }) => matchesPattern(spec.host?.toLowerCase() ?? "", host.toLowerCase()))
-    .sort((a, b) => b.spec.host!.replace("*", "").length - a.spec.host!.replace("*", "").length);
-  return matching.find(({ name }) => namespaceOf(name) === service.namespace) ?? matching[0];
+    .map((rule) =>
+      scoped({ ...policiesOf(rule.spec), rule }, rule.name, rule.spec.host?.toLowerCase() ?? "")
+    );
+  return appliedToAnyCaller(host.toLowerCase(), service, forAllPods)[0]?.rule;
 }
 
 /** Only the service's own file tells which CA its callers trust. */

@@ -3,7 +3,6 @@
  * generates takes the place of a wildcard rule in its namespace, and of that rule's TLS. It also
  * takes the place of the rules that the root namespace exports.
  */
-import { audienceOf, isVisibleTo } from "../../../base/model/audience.ts";
 import { isOriginated, plaintextPorts } from "../../../base/model/origination.ts";
 import { makesCallersEncrypt } from "../../../base/model/rule_tls.ts";
 import type { ServiceTls } from "../../../base/model/service.ts";
@@ -11,8 +10,9 @@ import { formatNames, quote } from "../rules/names.ts";
 import type { RuleViolation } from "../rules/rule.ts";
 import type { AnalysisIndex } from "./analysis_index.ts";
 import { type AnalysisRule, isInternalHost } from "./analysis_rule.ts";
+import { appliedToAnyCaller, ROOT_NAMESPACE } from "./applied_rules.ts";
 import { type Facts, fullName } from "./facts.ts";
-import { isPrivate, ROOT_NAMESPACE, settingsAt } from "./policy_index.ts";
+import { isPrivate, scopeOf, settingsAt } from "./policy_index.ts";
 import { coveringHosts } from "./visibility_index.ts";
 
 export const HIDDEN_WILDCARD_RULE: AnalysisRule = {
@@ -59,24 +59,19 @@ function* hiddenTls(objects: AnalysisIndex, service: Facts): Iterable<RuleViolat
 
 /** Returns the rules that would apply if the service's namespace had none for the host. */
 function hiddenRules({ precedence }: AnalysisIndex, service: Facts, host: string): Facts[] {
-  for (const namespace of new Set([service.namespace, ROOT_NAMESPACE])) {
-    const isOwn = namespace === service.namespace;
-    for (const covering of coveringHosts(host)) {
-      if (isOwn && covering === host) continue;
-      // A private rule of the root namespace, such as an egress gateway's, still wins there.
-      const rules = precedence.rulesIn(namespace, covering).map(({ facts }) => facts)
-        .filter((rule) => (isOwn || !isPrivate(rule)) && sharesClients(rule, service));
-      if (rules.length > 0) return rules;
-    }
-  }
-  return [];
-}
-
-function sharesClients(rule: Facts, service: Facts): boolean {
-  // A rule with a workload selector is never exported.
-  const audience = rule.policy!.isSelective ? [rule.namespace] : audienceOf(rule);
-  if (audience === "*") return audienceOf(service).length > 0;
-  return audience.some((client) => isVisibleTo(service, client));
+  const rules = [...coveringHosts(host)].flatMap((pattern) => {
+    const local = pattern === host ? [] : precedence.rulesIn(service.namespace, pattern);
+    // A private rule of the root namespace, such as an egress gateway's, still wins there.
+    const defaults = service.namespace === ROOT_NAMESPACE
+      ? []
+      : precedence.rulesIn(ROOT_NAMESPACE, pattern).filter(({ facts }) => !isPrivate(facts));
+    return [...local, ...defaults].map(({ facts }) => ({
+      ...scopeOf(facts),
+      host: pattern,
+      facts,
+    }));
+  });
+  return appliedToAnyCaller(host, service, rules).map(({ facts }) => facts);
 }
 
 function tlsAt({ policy }: Facts, port: number): ServiceTls | undefined {

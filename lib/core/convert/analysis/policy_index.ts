@@ -1,10 +1,11 @@
-/**
- * Finds the DestinationRules that a client's proxy applies to a host. Istio searches the client's
- * namespace, then the service's, then the root namespace. The first with a rule for the host or a
- * wildcard decides, and within it the most specific host.
- * https://istio.io/latest/docs/ops/best-practices/traffic-management/#cross-namespace-configuration
- */
-import { audienceOf, isVisibleTo } from "../../../base/model/audience.ts";
+/** Indexes the DestinationRules of an analysis, and reads their settings for a port and subset. */
+import { audienceOf } from "../../../base/model/audience.ts";
+import {
+  appliedRules,
+  isPrivate as hasPrivateScope,
+  type RuleLookup,
+  type RuleScope,
+} from "./applied_rules.ts";
 import type {
   AnalysedObject,
   Encryption,
@@ -15,8 +16,7 @@ import type {
 } from "./facts.ts";
 import { coveringHosts } from "./visibility_index.ts";
 
-/** Istio's default, where the default gateways run too. */
-export const ROOT_NAMESPACE = "istio-system";
+export { ROOT_NAMESPACE } from "./applied_rules.ts";
 
 /** Bounds the rules per host and namespace, and the namespaces per host, to keep lookups cheap. */
 const MAX_CONSIDERED = 32;
@@ -27,6 +27,10 @@ export class PolicyIndex {
   #hasOriginatingWildcard = false;
   /** By host, then by namespace. */
   readonly #rules = new Map<string, Map<string, AnalysedObject[]>>();
+  readonly #lookup: RuleLookup<AnalysedObject> = {
+    rulesIn: (namespace, host) => this.rulesIn(namespace, host),
+    scopeOf: ({ facts }) => scopeOf(facts),
+  };
 
   constructor(members: readonly AnalysedObject[]) {
     for (const rule of members) {
@@ -63,38 +67,21 @@ export class PolicyIndex {
 
   /** Returns the rules for a host of a service in the namespace `service`. All have one host. */
   rulesFor(host: string, service: string, client: string): readonly AnalysedObject[] {
-    // The public rules of the root namespace are defaults, also for its own clients.
-    const isLocal = (rule: Facts): boolean =>
-      client === ROOT_NAMESPACE ? isPrivate(rule) : isPrivate(rule) || isVisibleTo(rule, client);
-    const isExported = (rule: Facts): boolean => !isPrivate(rule) && isVisibleTo(rule, client);
-    return this.#mostSpecific(host, client, isLocal) ??
-      this.#mostSpecific(host, service, isExported) ??
-      this.#mostSpecific(host, ROOT_NAMESPACE, isExported) ?? [];
+    return appliedRules({ host, service, caller: client }, this.#lookup);
   }
 
   /** Returns the rules of a namespace that have exactly this host. */
   rulesIn(namespace: string, host: string): readonly AnalysedObject[] {
     return this.#rules.get(host)?.get(namespace) ?? [];
   }
-
-  #mostSpecific(
-    host: string,
-    namespace: string,
-    applies: (rule: Facts) => boolean,
-  ): AnalysedObject[] | undefined {
-    for (const one of coveringHosts(host)) {
-      const rules = this.#rules.get(one)?.get(namespace)?.filter(({ facts }) => applies(facts));
-      if (rules !== undefined && rules.length > 0) return rules;
-    }
-    return undefined;
-  }
 }
 
-/** A rule with a workload selector is never exported. */
+export function scopeOf({ namespace, exportTo, policy }: Facts): RuleScope {
+  return { namespace, exportTo, isSelective: policy!.isSelective === true };
+}
+
 export function isPrivate(rule: Facts): boolean {
-  if (rule.policy!.isSelective) return true;
-  const audience = audienceOf(rule);
-  return audience !== "*" && audience.length === 1 && audience[0] === rule.namespace;
+  return hasPrivateScope(scopeOf(rule));
 }
 
 export function originatesAny({ traffic, subsets }: PolicyFacts): boolean {

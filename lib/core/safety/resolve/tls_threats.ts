@@ -5,21 +5,28 @@
  * kind of destination. The age of a rule does not count, because re-creating it changes that. No I/O.
  * https://istio.io/latest/docs/ops/best-practices/traffic-management/#cross-namespace-configuration
  */
-import { audiencesOverlap } from "../../../base/model/audience.ts";
 import { type BlockCause, keyOf, type ObjectName } from "../../../base/model/blocks.ts";
 import { generatorsOf } from "../../../base/model/generated_names.ts";
 import { namespaceOf } from "../../../base/model/resource.ts";
+import {
+  appliedAmong,
+  type Call,
+  distinctCallers,
+  isPrivate,
+  ROOT_NAMESPACE,
+  type ScopedRule,
+} from "../../convert/analysis/applied_rules.ts";
 import { coveringHosts } from "../../convert/analysis/visibility_index.ts";
 import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
-import { ROOT_NAMESPACE } from "../dependence.ts";
 import {
   allPoliciesAt,
   areMerged,
-  callersOf,
   encrypts,
+  type Fields,
   originates,
   policyAt,
   type RulePolicies,
+  scoped,
   subsetPoliciesAt,
 } from "../rule_policies.ts";
 import { RULE } from "./host_changes.ts";
@@ -32,6 +39,7 @@ export interface NamedRule extends RulePolicies {
 export interface EntryPorts {
   /** `namespace/name`. */
   readonly name: string;
+  readonly exportTo: readonly string[];
   /** The ports on which callers do not encrypt by themselves. */
   readonly plainPorts: readonly number[];
 }
@@ -73,15 +81,34 @@ export interface ThreatView<Other extends NamedRule> {
   readonly explain: (threat: TlsThreat<Other>) => BlockCause;
 }
 
+/** The rules that cover a host, of an owner and of everyone else. */
+interface Candidates<Other extends NamedRule> {
+  readonly own: readonly (NamedRule & ScopedRule)[];
+  readonly others: readonly (Other & ScopedRule)[];
+}
+
 /** Returns the threats to the ports of an owner's entries for a host. */
 export function findThreats<Other extends NamedRule>(
   host: string,
   own: OwnObjects,
   othersFor: RulesFor<Other>,
 ): TlsThreat<Other>[] {
-  return own.entriesFor(host).flatMap(({ name: entry, plainPorts }) =>
-    plainPorts.flatMap((port) => threatTo({ entry, host, port }, own.rulesFor, othersFor) ?? [])
-  );
+  return own.entriesFor(host).flatMap(({ name: entry, exportTo, plainPorts }) => {
+    const service = namespaceOf(entry);
+    const rules = {
+      own: rulesCovering(host, service, own.rulesFor),
+      others: rulesCovering(host, service, othersFor),
+    };
+    const callers = distinctCallers({ namespace: service, exportTo }, [
+      ...rules.own,
+      ...rules.others,
+    ]);
+    return plainPorts.flatMap((port) =>
+      callers.values()
+        .map((caller) => threatTo({ entry, host, port }, { host, service, caller }, rules))
+        .find(Boolean) ?? []
+    );
+  });
 }
 
 /**
@@ -168,42 +195,47 @@ export function isGeneratedBy(entry: string, rule: string): boolean {
   return generatorsOf(RULE, rule).includes(entry);
 }
 
+/** A rule that a namespace keeps for its own callers is their decision, unless it is the service's. */
+function rulesCovering<Rule extends NamedRule>(
+  host: string,
+  service: string,
+  rulesFor: RulesFor<Rule>,
+): (Rule & ScopedRule)[] {
+  return [...new Set([service, ROOT_NAMESPACE])]
+    .flatMap((namespace) =>
+      [...coveringHosts(host)].flatMap((pattern) =>
+        rulesFor(namespace, pattern).map((rule) => scoped(rule, rule.name, pattern))
+      )
+    )
+    .filter((rule) => rule.namespace === service || !isPrivate(rule));
+}
+
+/** Compares what a caller would get from the owner's rules alone with what it gets from all. */
 function threatTo<Other extends NamedRule>(
   target: Target,
-  ownFor: RulesFor<NamedRule>,
-  othersFor: RulesFor<Other>,
+  call: Call,
+  rules: Candidates<Other>,
 ): TlsThreat<Other> | undefined {
-  const { entry, host, port } = target;
-  const namespace = namespaceOf(entry);
-  const patterns = [...coveringHosts(host)];
-  const at = patterns.findIndex((pattern) => ownFor(namespace, pattern).length > 0);
-  if (at < 0) return undefined;
-  const rules = ownFor(namespace, patterns[at]!);
-  const own = rules.find((rule) => encrypts(policyAt(rule, port)));
-  if (own === undefined) return at === 0 ? hiddenTls(target, rules, ownFor, othersFor) : undefined;
+  const { port } = target;
+  const meant = appliedAmong(call, rules.own);
+  const own = meant.find((rule) => isTlsFor(call, rule, policyAt(rule, port)));
+  if (own === undefined) return hiddenTls(target, call, rules);
 
-  // A rule for a narrower host takes the place of the owner's, and is never merged with it.
-  for (const [index, pattern] of patterns.slice(0, at + 1).entries()) {
-    const mayMerge = index === at;
-    const rivals = othersFor(namespace, pattern).filter((other) => competes(own, other));
-    const other = rivals.find((one) => cancels(own, one, port, mayMerge && areMerged(own, one)));
-    if (other === undefined) continue;
-    const isMergeEnough = mayMerge && !other.isSelective && !cancels(own, other, port, true);
-    return { ...target, is: "cancelled", own, other, isMergeEnough };
-  }
-  return undefined;
+  const applied = appliedAmong(call, [...rules.own, ...rules.others]);
+  // A rule that Istio finds first takes the place of the owner's, and is never merged with it.
+  const mayMerge = applied.includes(own);
+  // The pods that a rule selects prefer it to a rule of the same host without a selector.
+  const other = rules.others
+    .filter((one) => applied.includes(one) && (!mayMerge || one.isSelective || !own.isSelective))
+    .find((one) => cancels(own, one, port, mayMerge && areMerged(own, one)));
+  if (other === undefined) return undefined;
+  const isMergeEnough = mayMerge && !other.isSelective && !cancels(own, other, port, true);
+  return { ...target, is: "cancelled", own, other, isMergeEnough };
 }
 
-/** The pods that a rule selects always prefer it to a rule without a selector. */
-function competes(own: NamedRule, other: NamedRule): boolean {
-  return sharesCallers(own, other) && (other.isSelective || !own.isSelective);
-}
-
-function sharesCallers(one: NamedRule, other: NamedRule): boolean {
-  return audiencesOverlap(
-    callersOf(namespaceOf(one.name), one),
-    callersOf(namespaceOf(other.name), other),
-  );
+/** The mesh-wide ISTIO_MUTUAL of a root namespace is about workloads with sidecars. */
+function isTlsFor({ service }: Call, { namespace }: ScopedRule, policy: Fields): boolean {
+  return namespace === service ? encrypts(policy) : originates(policy);
 }
 
 function cancels(own: RulePolicies, other: RulePolicies, port: number, isMerged: boolean): boolean {
@@ -214,27 +246,20 @@ function cancels(own: RulePolicies, other: RulePolicies, port: number, isMerged:
 /** A manifest, or a rule with the mode DISABLE, means to replace the wildcard's TLS. */
 function hiddenTls<Other extends NamedRule>(
   target: Target,
-  rules: readonly NamedRule[],
-  ownFor: RulesFor<NamedRule>,
-  othersFor: RulesFor<Other>,
+  call: Call,
+  rules: Candidates<Other>,
 ): TlsThreat<Other> | undefined {
   const { entry, host, port } = target;
-  const own = rules.find(({ name }) => isGeneratedBy(entry, name));
+  const all = [...rules.own, ...rules.others];
+  const applied = appliedAmong(call, all);
+  const own = rules.own.find((one) =>
+    applied.includes(one) && one.host === host && isGeneratedBy(entry, one.name)
+  );
   if (own === undefined || policyAt(own, port).tls !== undefined) return undefined;
-  const namespace = namespaceOf(entry);
-  const hasTls = (rule: NamedRule): boolean => allPoliciesAt(rule, port).some(encrypts);
-  if ([...rules, ...othersFor(namespace, host)].some(hasTls)) return undefined;
-  const nearestIn = (namespace: string): readonly Other[] | undefined => {
-    for (const pattern of [...coveringHosts(host)].slice(1)) {
-      const others = othersFor(namespace, pattern).filter((other) => sharesCallers(own, other));
-      if (others.length + ownFor(namespace, pattern).length > 0) return others;
-    }
-    return undefined;
-  };
-  const local = nearestIn(namespace);
-  // The mesh-wide ISTIO_MUTUAL of a root namespace is about workloads with sidecars.
-  const other = local
-    ? local.find(hasTls)
-    : nearestIn(ROOT_NAMESPACE)?.find((rule) => allPoliciesAt(rule, port).some(originates));
+  const hasTls = (rule: NamedRule & ScopedRule): boolean =>
+    allPoliciesAt(rule, port).some((policy) => isTlsFor(call, rule, policy));
+  if (applied.some(hasTls)) return undefined;
+  const hidden = appliedAmong(call, all.filter((one) => one.host !== host));
+  const other = rules.others.find((one) => hidden.includes(one) && hasTls(one));
   return other && { ...target, is: "hidden", own, other, isMergeEnough: false };
 }

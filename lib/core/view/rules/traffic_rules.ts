@@ -20,6 +20,7 @@ import { Relation } from "../../../base/util/indexes/relation.ts";
 import { namespaceOf } from "../../../base/model/resource.ts";
 import { isVisibleTo } from "../../../base/model/audience.ts";
 import type { Service } from "../../../base/model/service.ts";
+import { searchedNamespaces } from "../../convert/analysis/applied_rules.ts";
 import type { Collection } from "../../snapshot/collection.ts";
 import type { TrafficPolicy } from "../../../base/wire/messages.ts";
 import { mayCarryHttp } from "../shared/names.ts";
@@ -31,7 +32,7 @@ import {
   parseVirtualService,
 } from "./rule_objects.ts";
 import { type HostRule, HostRuleIndex, type RuleContext } from "./host_rule_index.ts";
-import { ROOT_NAMESPACE, type SidecarScope } from "./sidecars.ts";
+import type { SidecarScope } from "./sidecars.ts";
 import type { Traffic, ViewContext } from "../served_service.ts";
 import type { HostPolicies } from "./traffic_policies.ts";
 import { type VirtualRoutes } from "./virtual_routes.ts";
@@ -259,7 +260,7 @@ function namespaceDistance(
   { client, service }: RuleContext,
 ): number {
   if (content.selective && client !== undefined) return -1;
-  const at = [client ?? service, service, ROOT_NAMESPACE].indexOf(namespaceOf(name));
+  const at = searchedNamespaces({ caller: client ?? service, service }).indexOf(namespaceOf(name));
   return at < 0 ? OTHER_NAMESPACE : at;
 }
 

@@ -2,6 +2,7 @@
 import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
 import { cachedByIdentity } from "../../../base/util/cached_by_identity.ts";
 import { Multimap } from "../../../base/util/indexes/multimap.ts";
+import { appliedToAnyCaller } from "../../../core/convert/analysis/applied_rules.ts";
 import { coveringHosts } from "../../../core/convert/analysis/visibility_index.ts";
 import { RULE } from "../../../core/safety/resolve/host_changes.ts";
 import { findByHost } from "../../../core/safety/resolve/host_index.ts";
@@ -9,6 +10,7 @@ import {
   allPoliciesAt,
   originates,
   type RulePolicies,
+  scoped,
 } from "../../../core/safety/rule_policies.ts";
 import { outlineOfEntry, outlineOfLive, outlineOfRule } from "../keys/outlines.ts";
 import { liveRulesFor, spellingsOf } from "../keys/tls_threats.ts";
@@ -26,7 +28,7 @@ const refusedRulesByHost = cachedByIdentity((refused: Refusals): Multimap<Resour
 });
 
 /**
- * Returns the nearest rules of the entry's namespace that encrypt one of its ports. The mesh's own
+ * Returns the rules of the entry's namespace that encrypt one of its ports for a caller. The mesh's own
  * mutual TLS needs no waypoint. Once the entry has a `placeholder`, its rules in the cluster count
  * too, because their change may be blocked, or the source may not have sent them again yet.
  */
@@ -54,9 +56,17 @@ export function tlsRulesFor(
     const readable = sent.filter((one) => isLocal(one) && !summarizeDesired(one).problem);
     return [...readable.map(outlineOfRule), ...kept.map(outlineOfLive)];
   };
-  const nearestFor = (host: string): RulePolicies[] =>
-    Iterator.from(coveringHosts(host)).map(rulesFor).find((all) => all.length > 0) ?? [];
-  return summarizeDesired(entry).hosts.flatMap(nearestFor).filter((rule) =>
+  const appliedTo = (host: string): RulePolicies[] => {
+    const covering = [...coveringHosts(host)]
+      .flatMap((pattern) => rulesFor(pattern).map((one) => scoped(one, entry.name, pattern)));
+    if (covering.length === 0) return [];
+    return appliedToAnyCaller(
+      host,
+      { namespace, exportTo: outlineOfEntry(entry).exportTo },
+      covering,
+    );
+  };
+  return summarizeDesired(entry).hosts.flatMap(appliedTo).filter((rule) =>
     outlineOfEntry(entry).plainPorts.some((port) => allPoliciesAt(rule, port).some(originates))
   );
 }

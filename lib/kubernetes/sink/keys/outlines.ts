@@ -30,8 +30,8 @@ export const outlineOfEntry: (entry: Resource) => EntryOutline = cachedByIdentit
 );
 
 /** The entry must have an owner, because the index does not keep the `spec` of others. */
-export function plainPortsOfLive({ spec }: LiveObject): readonly number[] {
-  return outlineEntry(JSON.parse(spec)).plainPorts;
+export function outlineOfLiveEntry({ spec }: LiveObject): EntryOutline {
+  return outlineEntry(JSON.parse(spec));
 }
 
 function outlineEntry(spec: Fields): EntryOutline {

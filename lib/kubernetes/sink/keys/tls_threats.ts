@@ -19,7 +19,7 @@ import { ruledHostKey } from "../live/index_keys.ts";
 import type { ObjectIndex } from "../live/object_index.ts";
 import { isGone, type LiveObject, summarizeDesired } from "../live/objects.ts";
 import { editCommand, removalRemedy } from "./findings.ts";
-import { outlineOfEntry, outlineOfLive, outlineOfRule, plainPortsOfLive } from "./outlines.ts";
+import { outlineOfEntry, outlineOfLive, outlineOfLiveEntry, outlineOfRule } from "./outlines.ts";
 
 export interface RulesInput {
   readonly desired: Collections;
@@ -59,7 +59,7 @@ export function threatViewOf(
     entriesFor: (host) =>
       [...objects.find(host)]
         .filter((live) => !isGone(live) && (live.owner === label || joined.has(live)))
-        .map((live) => ({ name: live.name, plainPorts: plainPortsOfLive(live) })),
+        .map((live) => ({ ...outlineOfLiveEntry(live), name: live.name })),
     rulesFor: (namespace, host) => liveRules(namespace, host).filter(({ live }) => isOwn(live)),
   };
   const wanted: OwnObjects = {

@@ -186,6 +186,8 @@ const NO_REFERENCES: References = {
   encrypts: false,
   encryptedPorts: NO_ENCRYPTED_PORTS,
   ports: [],
+  exportTo: [],
+  isSelective: false,
 };
 
 function endpointsStep(

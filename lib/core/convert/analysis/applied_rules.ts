@@ -1,0 +1,102 @@
+/**
+ * Finds the DestinationRules that a caller's proxy applies to a host. Istio searches the caller's
+ * namespace, then the service's, then the root namespace. The first with a rule for the host or a
+ * wildcard decides, and within it the most specific host. No I/O.
+ * https://istio.io/latest/docs/ops/best-practices/traffic-management/#cross-namespace-configuration
+ */
+import { audienceOf, type Exported, isVisibleTo } from "../../../base/model/audience.ts";
+import { coveringHosts } from "./visibility_index.ts";
+
+/** Istio's default, where the default gateways run too. */
+export const ROOT_NAMESPACE = "istio-system";
+
+/** Stands for every namespace that no rule is in or is exported to by name. */
+export const ANY_OTHER_NAMESPACE = "";
+
+/** The fields of a DestinationRule that decide which callers can get it. */
+export interface RuleScope extends Exported {
+  /** Whether it has a `workloadSelector`. */
+  readonly isSelective: boolean;
+}
+
+export interface ScopedRule extends RuleScope {
+  /** In full, and perhaps a wildcard. */
+  readonly host: string;
+}
+
+export interface Call {
+  readonly host: string;
+  /** The namespace of the host's ServiceEntry. */
+  readonly service: string;
+  /** The namespace of the proxy. */
+  readonly caller: string;
+}
+
+export interface RuleLookup<Rule> {
+  /** Returns the rules of a namespace that have exactly this host, which may be a wildcard. */
+  readonly rulesIn: (namespace: string, host: string) => readonly Rule[];
+  readonly scopeOf: (rule: Rule) => RuleScope;
+}
+
+/** Returns the namespaces that Istio searches, in its order. */
+export function searchedNamespaces({ caller, service }: Omit<Call, "host">): string[] {
+  return [caller, service, ROOT_NAMESPACE];
+}
+
+/**
+ * Returns rules of one namespace and host. If there are several, Istio merges them or chooses by
+ * their selectors and age.
+ */
+export function appliedRules<Rule>(call: Call, { rulesIn, scopeOf }: RuleLookup<Rule>): Rule[] {
+  const { host, caller } = call;
+  const isExported = (rule: RuleScope): boolean => !isPrivate(rule) && isVisibleTo(rule, caller);
+  // The public rules of the root namespace are defaults, also for its own callers.
+  const isLocal = (rule: RuleScope): boolean =>
+    isPrivate(rule) || (caller !== ROOT_NAMESPACE && isVisibleTo(rule, caller));
+  for (const [index, namespace] of searchedNamespaces(call).entries()) {
+    const applies = index === 0 ? isLocal : isExported;
+    for (const pattern of coveringHosts(host)) {
+      const rules = rulesIn(namespace, pattern).filter((rule) => applies(scopeOf(rule)));
+      if (rules.length > 0) return rules;
+    }
+  }
+  return [];
+}
+
+/** Like {@link appliedRules}, for a short list of rules. */
+export function appliedAmong<Rule extends ScopedRule>(call: Call, rules: readonly Rule[]): Rule[] {
+  return appliedRules(call, {
+    rulesIn: (namespace, host) =>
+      rules.filter((rule) => rule.namespace === namespace && rule.host === host),
+    scopeOf: (rule) => rule,
+  });
+}
+
+/** Returns a namespace for each group of a service's callers that these rules can tell apart. */
+export function distinctCallers(service: Exported, rules: readonly RuleScope[]): string[] {
+  const audience = audienceOf(service);
+  if (audience !== "*") return [...audience];
+  const named = rules.flatMap((rule) => {
+    const callers = audienceOf(rule);
+    return callers === "*" ? [rule.namespace] : [rule.namespace, ...callers];
+  });
+  return [...new Set([service.namespace, ...named, ANY_OTHER_NAMESPACE])];
+}
+
+/** Returns the rules that Istio applies to a host for at least one caller that can see its service. */
+export function appliedToAnyCaller<Rule extends ScopedRule>(
+  host: string,
+  service: Exported,
+  rules: readonly Rule[],
+): Rule[] {
+  const applied = distinctCallers(service, rules)
+    .flatMap((caller) => appliedAmong({ host, service: service.namespace, caller }, rules));
+  return [...new Set(applied)];
+}
+
+/** Whether only the callers in a rule's own namespace can get it. A selector is never exported. */
+export function isPrivate(rule: RuleScope): boolean {
+  if (rule.isSelective) return true;
+  const audience = audienceOf(rule);
+  return audience !== "*" && audience.length === 1 && audience[0] === rule.namespace;
+}

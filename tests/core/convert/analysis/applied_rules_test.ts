@@ -1,0 +1,61 @@
+import { assertEquals } from "@std/assert";
+import {
+  ANY_OTHER_NAMESPACE,
+  appliedAmong,
+  appliedToAnyCaller,
+  distinctCallers,
+  ROOT_NAMESPACE,
+  type ScopedRule,
+} from "../../../../lib/core/convert/analysis/applied_rules.ts";
+
+const HOST = "api.pay.test";
+const WILDCARD = "*.pay.test";
+
+function rule(namespace: string, host: string, more: Partial<ScopedRule> = {}): ScopedRule {
+  return { namespace, host, exportTo: [], isSelective: false, ...more };
+}
+
+function appliedFor(caller: string, ...rules: ScopedRule[]): ScopedRule[] {
+  return appliedAmong({ host: HOST, service: "shop", caller }, rules);
+}
+
+Deno.test("applied rules: the nearest namespace decides, and then the most specific host", () => {
+  const inOrder = [
+    rule("web", WILDCARD),
+    rule("shop", HOST),
+    rule("shop", WILDCARD),
+    rule("shop", "*"),
+    rule(ROOT_NAMESPACE, HOST),
+  ];
+  for (const [index, first] of inOrder.entries()) {
+    assertEquals(appliedFor("web", ...inOrder.slice(index).reverse()), [first]);
+  }
+});
+
+Deno.test("applied rules: a third namespace's rule is not applied, even if it is exported", () => {
+  assertEquals(appliedFor("web", rule("bank", HOST, { exportTo: ["web"] })), []);
+});
+
+Deno.test("applied rules: a private rule is only for the callers in its namespace", () => {
+  const wide = rule("shop", WILDCARD);
+  for (const scope of [{ exportTo: ["."] }, { isSelective: true }]) {
+    const narrow = rule("shop", HOST, scope);
+    assertEquals(appliedFor("shop", narrow, wide), [narrow]);
+    assertEquals(appliedFor("web", narrow, wide), [wide]);
+  }
+});
+
+Deno.test("applied rules: the root namespace's public rule is a default for its own callers too", () => {
+  const ofService = rule("shop", WILDCARD);
+  const ofGateway = rule(ROOT_NAMESPACE, HOST, { exportTo: ["."] });
+  assertEquals(appliedFor(ROOT_NAMESPACE, rule(ROOT_NAMESPACE, HOST), ofService), [ofService]);
+  assertEquals(appliedFor(ROOT_NAMESPACE, ofGateway, ofService), [ofGateway]);
+});
+
+Deno.test("applied rules: only the callers that can see the service count", () => {
+  const rules = [rule("shop", HOST, { exportTo: ["web"] }), rule("bank", HOST)];
+  const everywhere = { namespace: "shop", exportTo: [] };
+  assertEquals(distinctCallers(everywhere, rules), ["shop", "web", "bank", ANY_OTHER_NAMESPACE]);
+  assertEquals(appliedToAnyCaller(HOST, everywhere, rules), rules);
+  assertEquals(appliedToAnyCaller(HOST, { namespace: "shop", exportTo: ["."] }, rules), []);
+});
