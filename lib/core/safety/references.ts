@@ -68,7 +68,7 @@ export interface References {
   /** Whether it is a DestinationRule that makes callers encrypt. */
   readonly encrypts: boolean;
   readonly encryptedPorts: EncryptedPorts;
-  /** The port numbers of a ServiceEntry. */
+  /** The port numbers of a ServiceEntry, or of the one that selects a generated WorkloadEntry. */
   readonly ports: readonly number[];
   readonly exportTo: readonly string[];
   /** Whether it is a DestinationRule with a `workloadSelector`. */

@@ -8,6 +8,8 @@ import type { Resource } from "../../../base/model/resource.ts";
 import type { EncryptedPorts } from "../../../base/model/rule_tls.ts";
 import type { WorkloadEntry } from "../../../base/wire/messages.ts";
 import type { ObjectChange } from "../dependence.ts";
+import type { References } from "../references.ts";
+import type { DiallingEntry } from "./dialled_ports.ts";
 import type { TrafficObject } from "./needs.ts";
 
 export interface Change extends ObjectChange {
@@ -17,7 +19,7 @@ export interface Change extends ObjectChange {
   readonly cause?: BlockCause | undefined;
   /** Set if the endpoints of `resource` are invalid, or have addresses that only its site can reach. */
   readonly hasRefusedEndpoints?: boolean | undefined;
-  /** Set for a WorkloadEntry that Pinnace generates from an endpoint. It waits only for a route. */
+  /** Set for a WorkloadEntry that Pinnace generates from an endpoint. It waits only for a route or TLS. */
   readonly isGenerated?: boolean;
 }
 
@@ -34,19 +36,26 @@ export interface EndpointLimits {
 }
 
 /** A DestinationRule at the destination. */
-export interface ServedRule extends Pick<TrafficObject, "name" | "isForeign"> {
+export interface ServedRule
+  extends Pick<TrafficObject, "name" | "isForeign">, Pick<References, "exportTo" | "isSelective"> {
   readonly encryptedPorts: EncryptedPorts;
 }
 
 /** What `tls_waits.ts` reads of a destination. */
-export interface ServedTls {
+export interface ServedTls<Own = never> {
   /** Returns the rules of all owners with exactly this host, which may be a wildcard. */
   rulesFor(host: string): Iterable<ServedRule>;
   /** Returns the hosts that are served for an entry although the changes take it for new. */
   retainedHostsOf?(entry: string): readonly string[];
+  /** See {@link Destination.objectsFor}. */
+  objectsFor?(kind: string, host: string): Iterable<TrafficObject>;
+  /** Returns the served entry that a change concerns, with all the endpoints that it has. */
+  servedEntryOf?(change: Own): DiallingEntry;
+  /** Returns that entry with the ports and endpoints that the change gives it. */
+  wantedEntryOf?(change: Own): DiallingEntry;
 }
 
-export interface Destination<Own extends Change> extends ServedTls {
+export interface Destination<Own extends Change> extends ServedTls<Own> {
   /** Set if a blocked entry's new endpoints are written before the changes that pass. */
   readonly writesSingly?: boolean;
   servedOf(change: Own): Resource | undefined;

@@ -7,7 +7,7 @@ import type { Resource } from "../../../base/model/resource.ts";
 import type { Change, EndpointLimits } from "./destination.ts";
 import { keepEndpoints, type KeepOptions } from "./kept_endpoints.ts";
 import { joinSuccessors } from "./listed_endpoints.ts";
-import type { Labelled } from "./needs.ts";
+import type { Instance } from "./needs.ts";
 
 /** A change that holds the newest version of an entry, in the form that the source sent. */
 export type NewestVersion = Pick<Change, "resource" | "hasRefusedEndpoints">;
@@ -21,8 +21,8 @@ export interface KeptEntry {
 
 export interface KeptEntryOptions extends Omit<KeepOptions, "limits"> {
   readonly limitsOf: (newest: Resource) => EndpointLimits | undefined;
-  /** Whether a new endpoint must wait for a route. */
-  readonly isEarly?: (endpoint: Labelled) => boolean;
+  /** Whether a new endpoint must wait for a route or a TLS rule. */
+  readonly isEarly?: (endpoint: Instance) => boolean;
 }
 
 const NO_GAINS: EndpointLimits = { mayAdd: () => false, mayGain: () => false };

@@ -16,9 +16,11 @@ import { type BlockCause, keyOf } from "../../../base/model/blocks.ts";
 import type { Resource } from "../../../base/model/resource.ts";
 import type { StringMap } from "../../../base/wire/messages.ts";
 import { Dependences } from "../dependence.ts";
+import { decodeObject } from "../../snapshot/decode_object.ts";
 import { isOfRegistry, SERVICE_ENTRY } from "../../snapshot/instances.ts";
 import { type EarlyEndpoints, findEarlyEndpoints, findEarlyRoutes } from "./canaries.ts";
 import type { Change, Destination } from "./destination.ts";
+import { dialsNewPort } from "./dialled_ports.ts";
 import {
   ChangesByHost,
   type DecodedChange,
@@ -27,11 +29,11 @@ import {
   trafficObjectOf,
 } from "./host_changes.ts";
 import { keepEntry, type KeptEntry } from "./kept_entry.ts";
-import { type Need, type TrafficObject, unmetNeeds } from "./needs.ts";
+import { type Instance, type Need, type TrafficObject, unmetNeeds } from "./needs.ts";
 import { PrimaryRoutes } from "./primary_routes.ts";
 import { findRepair } from "./repairs.ts";
 import { findTlsHolds } from "./tls_holds.ts";
-import { findTlsWaits, type TlsWait } from "./tls_waits.ts";
+import { findEarlyReplacements, findTlsWaits, type TlsWait } from "./tls_waits.ts";
 
 /** The decision on a change that waits. Its object stays as it is served, except for `entry` or `route`. */
 export interface Kept extends Partial<KeptEntry> {
@@ -50,6 +52,8 @@ export function resolve<Own extends Change>(
   const resolution = new Resolution(changes, at, dependences ?? dependencesAmong(changes));
   while (true) {
     const kept = resolution.keep();
+    const replacements = findEarlyReplacements(changes, at, (rule) => kept.has(rule));
+    if (resolution.holdTls(replacements, kept)) continue;
     const tlsWaits = findTlsWaits(changes, at, (rule) => kept.has(rule));
     if (resolution.awaitTls(tlsWaits, kept)) continue;
     const tlsHolds = findTlsHolds(changes, (entry) => kept.has(entry));
@@ -75,6 +79,8 @@ class Resolution<Own extends Change> {
   readonly #needed = new Map<Own, readonly StringMap[]>();
   /** By host, the endpoints that wait for its route. */
   readonly #early = new Map<string, EarlyEndpoints<Own>>();
+  /** For each entry that waits for TLS, the served ports that have none meanwhile. */
+  readonly #plainPorts = new Map<Own, readonly number[]>();
 
   constructor(changes: readonly Own[], at: Destination<Own>, dependences: Dependences<Own>) {
     this.#at = at;
@@ -100,6 +106,10 @@ class Resolution<Own extends Change> {
    * there is nothing left to do.
    */
   awaitTls(waits: ReadonlyMap<Own, TlsWait<Own>>, kept: ReadonlyMap<Own, Kept>): boolean {
+    const known = this.#plainPorts.size;
+    for (const [entry, { plainPorts }] of waits) {
+      if (plainPorts.length > 0) this.#plainPorts.set(entry, plainPorts);
+    }
     const passing = [...waits].filter(([entry]) => !kept.has(entry));
     for (const [entry, { rule, growingHosts }] of passing) {
       const { cause } = kept.get(rule)!;
@@ -108,15 +118,18 @@ class Resolution<Own extends Change> {
         this.#causes.set(change, { ...cause, waitsFor: cause.waitsFor ?? keyOf(rule) });
       }
     }
-    return passing.length > 0;
+    return passing.length > 0 || this.#plainPorts.size > known;
   }
 
-  /** Step 1 for the rules that would leave a served port without TLS. Returns false if none does. */
+  /**
+   * Step 1 for the rules that would leave a served port without TLS, each with the change that it
+   * waits for. Returns false if none does.
+   */
   holdTls(holds: ReadonlyMap<Own, Own>, kept: ReadonlyMap<Own, Kept>): boolean {
     const passing = [...holds].filter(([rule]) => !kept.has(rule));
-    for (const [rule, entry] of passing) {
-      const { cause } = kept.get(entry)!;
-      this.#causes.set(rule, { ...cause, waitsFor: cause.waitsFor ?? keyOf(entry) });
+    for (const [rule, awaited] of passing) {
+      const { cause } = kept.get(awaited)!;
+      this.#causes.set(rule, { ...cause, waitsFor: cause.waitsFor ?? keyOf(awaited) });
     }
     return passing.length > 0;
   }
@@ -212,11 +225,15 @@ class Resolution<Own extends Change> {
   #keepEntry(change: Own, cause: BlockCause): Kept {
     const served = change.before && this.#at.servedOf(change);
     if (served === undefined) return { cause };
-    const versions = this.#dependences.newestOf(change)
-      .map((one) => ({ ...one, resource: this.#sentOf(one) }));
+    const newest = this.#dependences.newestOf(change);
+    const versions = newest.map((one) => ({ ...one, resource: this.#sentOf(one) }));
+    const plainPorts = newest.flatMap((one) => this.#plainPorts.get(one) ?? []);
+    const entry = plainPorts.length > 0 ? decodeObject(change.kind, served).spec : {};
+    const awaitsRoute = (endpoint: Instance): boolean =>
+      change.before!.hosts.some((host) => this.#early.get(host)?.includes(endpoint));
     const kept = keepEntry(served, versions, {
       limitsOf: (newest) => this.#at.limitsOf?.(change, served, newest),
-      isEarly: (one) => change.before!.hosts.some((host) => this.#early.get(host)?.includes(one)),
+      isEarly: (one) => awaitsRoute(one) || dialsNewPort(entry, one, plainPorts),
       needed: this.#needed.get(change) ?? [],
       mayEmpty: cause.code !== "held",
     });

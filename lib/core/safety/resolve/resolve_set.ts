@@ -14,7 +14,9 @@ import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
 import { encryptedPortsOf } from "../../../base/model/rule_tls.ts";
 import { Collection, type Collections } from "../../snapshot/collection.ts";
 import { WORKLOAD_ENTRY } from "../../snapshot/instances.ts";
+import { decodeObject } from "../../snapshot/decode_object.ts";
 import { referencesOfResource } from "../references.ts";
+import { policiesOf } from "../rule_policies.ts";
 import { workloadIndexes } from "../../snapshot/selection_indexes.ts";
 import type { Change, Destination, EndpointLimits, ServedTls } from "./destination.ts";
 import { RULE, trafficObjectOf } from "./host_changes.ts";
@@ -102,7 +104,14 @@ function destinationOf(
     limitsOf: (_, served, newest) => limitsOf?.(served, newest) ?? {},
     objectsFor,
     rulesFor: (host) =>
-      objectsFor(RULE, host).map((one) => ({ ...one, encryptedPorts: encryptedPortsOf(one.spec) })),
+      objectsFor(RULE, host)
+        .map((one) => ({
+          ...one,
+          ...policiesOf(one.spec),
+          encryptedPorts: encryptedPortsOf(one.spec),
+        })),
+    servedEntryOf: ({ kind, delivered }) => decodeObject(kind, delivered!).spec,
+    wantedEntryOf: ({ kind, desired }) => decodeObject(kind, desired!).spec,
     retainedHostsOf: (entry) => retainedHostsOf?.(entry) ?? [],
     workloadsOf({ name, spec: { workloadSelector } }) {
       const all = set.get(WORKLOAD_ENTRY) ?? EMPTY;

@@ -39,7 +39,7 @@ export function findTlsHolds<Own extends ObjectChange>(
   return holds;
 }
 
-export function portsByHost(
+function portsByHost(
   entries: readonly (References | undefined)[],
 ): Map<string, ReadonlySet<number>> {
   const found = new Map<string, Set<number>>();

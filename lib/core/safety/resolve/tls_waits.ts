@@ -1,134 +1,172 @@
 /**
- * Proxies call a host in plaintext until they have the DestinationRule that turns on TLS for it. So
- * an entry that brings a new host or port waits for its source's rule. This file finds those
- * entries, for every kind of destination. What the source serves already never waits. No I/O.
+ * Proxies call a host in plaintext until they have the DestinationRule that turns on TLS for it.
+ * While a source's rule is pending, this file compares the calls that would leave in plaintext with
+ * those that do already, and finds the changes that would add one. A call is a caller's namespace,
+ * a host, a port, and the backend's port that it reaches. A backend's address is no part of it, so
+ * endpoints stay fresh. It serves every kind of destination. No I/O.
  */
-import { keyOf } from "../../../base/model/blocks.ts";
+import { type Exported, isVisibleTo } from "../../../base/model/audience.ts";
 import { namespaceOf } from "../../../base/model/resource.ts";
-import { includesAnyPort, includesPort } from "../../../base/model/rule_tls.ts";
 import { Multimap } from "../../../base/util/indexes/multimap.ts";
-import { coveringHosts } from "../../convert/analysis/visibility_index.ts";
 import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
-import { isSameSource, type ObjectChange, ROOT_NAMESPACE } from "../dependence.ts";
-import type { References } from "../references.ts";
-import type { ServedRule, ServedTls } from "./destination.ts";
-import { RULE } from "./host_changes.ts";
-import { portsByHost } from "./tls_holds.ts";
+import type { ObjectChange } from "../dependence.ts";
+import { type References, referencesOf, type ReferringSpec } from "../references.ts";
+import { policiesOf } from "../rule_policies.ts";
+import type { ServedTls } from "./destination.ts";
+import { dialledPorts } from "./dialled_ports.ts";
+import { PendingRules, type PortCall } from "./pending_rules.ts";
 
 export interface TlsWait<Own> {
-  /** The change of the rule that the entry waits for. */
+  /** The change of the rule that this one waits for. */
   readonly rule: Own;
   /** The hosts that its source does not serve yet, and those to which the entry brings a port. */
   readonly growingHosts: readonly string[];
+  /** The served ports of the entry's hosts that have no TLS meanwhile. */
+  readonly plainPorts: readonly number[];
   /** Whether a port that is served already lacks its rule too, so that plaintext leaves meanwhile. */
   readonly isExposed: boolean;
 }
 
-interface HostPort {
-  readonly host: string;
-  readonly port: number;
-}
-
 /**
- * Returns the changes of entries that must not be made before that of a rule. `isPending` tells
- * whether the change of a rule is still to be made. The others count as made.
+ * Returns the changes of entries and of generated WorkloadEntries that must not be made before that
+ * of a rule. `isPending` tells whether the change of a rule is still to be made. The others count as
+ * made.
  */
 export function findTlsWaits<Own extends ObjectChange>(
   changes: readonly Own[],
-  at: ServedTls,
+  at: ServedTls<Own>,
   isPending: (rule: Own) => boolean,
 ): Map<Own, TlsWait<Own>> {
   const waits = new Map<Own, TlsWait<Own>>();
   if (!changes.some((one) => one.after?.encrypts && isPending(one))) return waits;
-  const rules = new RulesByHost(changes, at, isPending);
-  const entries = changes.filter(({ kind }) => kind === SERVICE_ENTRY);
-  const served = portsByHost(entries.map(({ before }) => before));
-  for (const entry of entries) {
-    const retained = entry.before ? [] : at.retainedHostsOf?.(entry.name) ?? [];
-    const isServed = ({ host, port }: HostPort): boolean =>
-      retained.includes(host) || served.get(host)?.has(port) === true;
-    const wanted = hostPortsOf(entry.after);
-    const additions = wanted.filter((one) => !isServed(one));
-    const rule = additions.values().map((one) => rules.awaitedBy(entry, one)).find(Boolean);
-    if (rule === undefined) continue;
-    const growingHosts = [...new Set(additions.map(({ host }) => host))];
-    const staying = [...hostPortsOf(entry.before), ...wanted.filter(isServed)];
-    const isExposed = staying.some((one) => rules.awaitedBy(entry, one) !== undefined);
-    waits.set(entry, { rule, growingHosts, isExposed });
+  const calls = new PlaintextCalls(changes, at, new PendingRules(changes, at, isPending));
+  // Only these two kinds have ports.
+  for (const change of changes.filter(({ after }) => after?.ports.length)) {
+    const wait = calls.waitOf(change);
+    if (wait !== undefined) waits.set(change, wait);
   }
   return waits;
 }
 
-function hostPortsOf(entry: References | undefined): HostPort[] {
-  if (entry === undefined) return [];
-  return entry.hosts.flatMap((host) => entry.ports.map((port) => ({ host, port })));
-}
-
-class RulesByHost<Own extends ObjectChange> {
-  readonly #at: ServedTls;
-  readonly #changed = new Set<string>();
-  /** The pending changes that lead to a rule with TLS. */
-  readonly #awaited = new Multimap<Own>();
-  /** The version of each changed rule that is served while the pending changes wait. */
-  readonly #inEffect = new Multimap<ServedRule>();
-
-  constructor(changes: readonly Own[], at: ServedTls, isPending: (rule: Own) => boolean) {
-    this.#at = at;
-    for (const change of changes.filter(({ kind }) => kind === RULE)) {
-      const { name, before, after } = change;
-      this.#changed.add(keyOf(change));
-      if (after?.encrypts && isPending(change)) {
-        for (const host of after.hosts) this.#awaited.add(host, change);
-      }
-      const version = isPending(change) ? before : after;
-      if (version === undefined) continue;
-      const { hosts, encryptedPorts } = version;
-      for (const host of hosts) this.#inEffect.add(host, { name, encryptedPorts });
-    }
-  }
-
-  /**
-   * Returns the rule that a port lacks, unless another one encrypts it. Istio applies only the
-   * most specific rule of a namespace, and looks in that of the service before the root namespace.
-   * https://istio.io/latest/docs/ops/best-practices/traffic-management/#cross-namespace-configuration
-   */
-  awaitedBy(entry: Own, target: HostPort): Own | undefined {
-    const { host, port } = target;
-    const patterns = [...coveringHosts(host)];
-    if (!patterns.some((pattern) => this.#awaited.has(pattern))) return undefined;
-    const namespace = namespaceOf(entry.name);
-    const isLocal = ({ name }: ServedRule): boolean => namespaceOf(name) === namespace;
-    const isDefault = ({ name }: ServedRule): boolean => namespaceOf(name) === ROOT_NAMESPACE;
-    const wouldEncrypt = (rule: Own): boolean =>
-      isSameSource(entry, rule) && includesPort(rule.after!.encryptedPorts, port);
-    let awaited: Own | undefined;
-    for (const pattern of patterns) {
-      const rules = this.#servedFor(pattern);
-      // The wildcard of any other namespace is about that namespace's own callers.
-      const applying = rules.filter((one) => pattern === host || isLocal(one) || isDefault(one));
-      if (applying.some((one) => isEnough(one, pattern, target))) return undefined;
-      awaited ??= this.#awaited.get(pattern).values().find(wouldEncrypt);
-      if (rules.some(isLocal)) break; // it hides the wider ones
-    }
-    return awaited;
-  }
-
-  /** Returns the rules for a pattern that are served while the pending changes wait. */
-  #servedFor(pattern: string): ServedRule[] {
-    const unchanged = [...this.#at.rulesFor(pattern)]
-      .filter(({ name, isForeign }) =>
-        isForeign || !this.#changed.has(keyOf({ kind: RULE, name }))
-      );
-    return [...unchanged, ...this.#inEffect.get(pattern)];
-  }
-}
-
 /**
- * Another owner's rule for the host itself is enough if it encrypts any port. The owner of a shared
- * host encrypts a new port only once most members have sent it, so they cannot wait for that.
+ * A pending rule may be meant to take over from one with another host, as a wildcard does. Maps each
+ * change that would end the TLS of a served call meanwhile to that of the pending rule.
  */
-function isEnough(rule: ServedRule, pattern: string, { host, port }: HostPort): boolean {
-  const { isForeign, encryptedPorts } = rule;
-  if (isForeign && pattern === host) return includesAnyPort(encryptedPorts);
-  return includesPort(encryptedPorts, port);
+export function findEarlyReplacements<Own extends ObjectChange>(
+  changes: readonly Own[],
+  at: ServedTls<Own>,
+  isPending: (rule: Own) => boolean,
+): Map<Own, Own> {
+  const early = new Map<Own, Own>();
+  const replacing = changes.filter((one) => one.before?.encrypts && !isPending(one));
+  if (replacing.length === 0) return early;
+  const rules = new PendingRules(changes, at, isPending);
+  const hosts = rules.awaitedHosts.union(new Set(replacing.flatMap(({ before }) => before!.hosts)));
+  const entries = changes.filter(({ kind }) => kind === SERVICE_ENTRY);
+  const changed = new Map(entries.map((one) => [one.name, one]));
+  const servedCallsOf = (host: string): PortCall[] =>
+    [...at.objectsFor?.(SERVICE_ENTRY, host) ?? []]
+      .filter(({ name, isForeign }) => !isForeign && !leaves(changed.get(name), host))
+      .flatMap((one) =>
+        callsOf(rules, one.name, referencesOf(one, one.spec as ReferringSpec, {}), [host])
+      );
+  for (const call of hosts.values().filter((host) => rules.mayAwait(host)).flatMap(servedCallsOf)) {
+    for (const change of rules.replacedFor(call)) {
+      const awaited = rules.awaitedBy(change, call);
+      if (awaited !== undefined) early.set(change, awaited);
+    }
+  }
+  return early;
+}
+
+class PlaintextCalls<Own extends ObjectChange> {
+  readonly #at: ServedTls<Own>;
+  readonly #rules: PendingRules<Own>;
+  /** The changes of entries, by the hosts of their served versions. */
+  readonly #served = new Multimap<Own>();
+
+  constructor(changes: readonly Own[], at: ServedTls<Own>, rules: PendingRules<Own>) {
+    this.#at = at;
+    this.#rules = rules;
+    for (const change of changes.filter(({ kind }) => kind === SERVICE_ENTRY)) {
+      for (const host of change.before?.hosts ?? []) this.#served.add(host, change);
+    }
+  }
+
+  waitOf(change: Own): TlsWait<Own> | undefined {
+    const { name, before, after } = change;
+    const retained = before ? [] : this.#at.retainedHostsOf?.(name) ?? [];
+    const hosts = after!.hosts.filter((host) => this.#rules.mayAwait(host));
+    const wanted = callsOf(this.#rules, name, after!, hosts);
+    const lacking = wanted.filter((call) => this.#awaitedBy(change, call));
+    const added = lacking
+      .find((call) => !retained.includes(call.host) && !this.#isPlaintextAlready(change, call));
+    if (added === undefined) return undefined;
+
+    const served = [...new Set([change, ...hosts.flatMap((host) => [...this.#served.get(host)])])]
+      .flatMap((one) => one.before ? callsOf(this.#rules, one.name, one.before) : []);
+    const plain = served.filter((call) => !this.#rules.isEncrypted(call, "meanwhile"));
+    const grows = (host: string): boolean =>
+      !retained.includes(host) &&
+      after!.ports.some((port) => this.#predecessorsOf(change, host, port).length === 0);
+    return {
+      rule: this.#awaitedBy(change, added)!,
+      growingHosts: after!.hosts.filter(grows),
+      plainPorts: [...new Set(plain.map(({ port }) => port))],
+      isExposed: plain.some((call) => this.#awaitedBy(change, call)) ||
+        lacking.some(({ host }) => retained.includes(host)),
+    };
+  }
+
+  #awaitedBy(change: Own, call: PortCall): Own | undefined {
+    const rule = this.#rules.awaitedBy(change, call);
+    return rule && !this.#joinsEncryptedEntry(call) ? rule : undefined;
+  }
+
+  /** A shared host is served under its owner's entry, which may be in another namespace. */
+  #joinsEncryptedEntry({ host, caller, port }: PortCall): boolean {
+    return [...this.#at.objectsFor?.(SERVICE_ENTRY, host) ?? []]
+      .filter(({ isForeign }) => isForeign)
+      .map(({ name, spec }) => exportedOf(name, policiesOf(spec)))
+      .some((entry) =>
+        isVisibleTo(entry, caller) &&
+        this.#rules.callsOf(host, entry, [port])
+          .every((call) => this.#rules.isEncrypted(call, "meanwhile"))
+      );
+  }
+
+  #isPlaintextAlready(change: Own, call: PortCall): boolean {
+    const { host, caller, port } = call;
+    const plain = this.#predecessorsOf(change, host, port).filter(({ name, before }) =>
+      isVisibleTo(exportedOf(name, before!), caller) &&
+      !this.#rules.isEncrypted({ ...call, service: namespaceOf(name) }, "before")
+    );
+    if (plain.length === 0) return false;
+    const wanted = this.#at.wantedEntryOf?.(change) ?? {};
+    const dialled = plain.flatMap((one) => dialledPorts(this.#at.servedEntryOf?.(one) ?? {}, port));
+    return dialledPorts(wanted, port).every((one) => dialled.includes(one));
+  }
+
+  /** Returns the changes whose served versions have a host and port. */
+  #predecessorsOf(change: Own, host: string, port: number): Own[] {
+    const all = change.kind === SERVICE_ENTRY ? [...this.#served.get(host)] : [change];
+    return all.filter(({ before }) => before!.ports.includes(port));
+  }
+}
+
+function callsOf<Own extends ObjectChange>(
+  rules: PendingRules<Own>,
+  name: string,
+  entry: References,
+  hosts: readonly string[] = entry.hosts,
+): PortCall[] {
+  return hosts.flatMap((host) => rules.callsOf(host, exportedOf(name, entry), entry.ports));
+}
+
+function exportedOf(name: string, { exportTo }: Pick<Exported, "exportTo">): Exported {
+  return { namespace: namespaceOf(name), exportTo };
+}
+
+function leaves(entry: ObjectChange | undefined, host: string): boolean {
+  return entry !== undefined && !entry.after?.hosts.includes(host);
 }

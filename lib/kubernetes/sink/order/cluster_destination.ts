@@ -16,17 +16,20 @@ import type {
   EndpointLimits,
   ServedRule,
 } from "../../../core/safety/resolve/destination.ts";
+import type { DiallingEntry } from "../../../core/safety/resolve/dialled_ports.ts";
 import { ROUTE } from "../../../core/safety/resolve/host_changes.ts";
-import type { TrafficObject } from "../../../core/safety/resolve/needs.ts";
+import type { Instance, TrafficObject } from "../../../core/safety/resolve/needs.ts";
 import type { Kept } from "../../../core/safety/resolve/resolve.ts";
-import type { ClusterChange } from "../live/cluster_change.ts";
+import { decodeObject } from "../../../core/snapshot/decode_object.ts";
+import { outlineOfLive } from "../keys/outlines.ts";
+import { type ClusterChange, withReferences } from "../live/cluster_change.ts";
 import { ruleKey, splitKey, workloadsKey } from "../live/index_keys.ts";
 import { resourceOfLive, withoutMarks } from "../live/live_resources.ts";
 import type { ObjectIndex } from "../live/object_index.ts";
 import { isGone, type LiveObject, summarizeDesired } from "../live/objects.ts";
 import { SELECTOR_KEY } from "../live/spec_summary.ts";
 import { type StepHistory, type WriteStep, writeStep } from "../plan/step.ts";
-import { entriesSelecting } from "../workloads/selection.ts";
+import { entriesSelecting, workloadsFor } from "../workloads/selection.ts";
 import type { Collections } from "../../../core/snapshot/collection.ts";
 
 export interface ClusterView {
@@ -62,12 +65,14 @@ export class ClusterDestination implements Destination<PlannedChange> {
 
   /** Returns the step of a generated WorkloadEntry as a change for the hosts of its entry. */
   generated(step: WriteStep, cause: BlockCause | undefined): PlannedChange {
-    const { desired, objects } = this.#view;
-    const parent = desired.get(SERVICE_ENTRY)?.get(step.parent!);
-    const { selectedAs = "" } = step.live ?? summarizeDesired(step.resource!);
-    const selecting = entriesSelecting({ name: step.name, selectedAs }, objects);
+    const parent = this.#view.desired.get(SERVICE_ENTRY)?.get(step.parent!);
+    const selecting = this.#entriesSelecting(step);
     const entries = parent ? [summarizeDesired(parent), ...selecting] : selecting;
-    const references = { ...NO_REFERENCES, hosts: entries.flatMap(({ hosts }) => hosts) };
+    // Only an endpoint that gets requests can expose them.
+    const live = step.resource && !step.isOffer ? selecting.find(isReadable) : undefined;
+    const { ports, exportTo } = live ? withReferences({ ...live, live }).before! : NO_REFERENCES;
+    const hosts = entries.flatMap(({ hosts }) => hosts);
+    const references = { ...NO_REFERENCES, hosts, ports, exportTo };
     return { ...step, step, cause, isGenerated: true, before: references, after: references };
   }
 
@@ -102,10 +107,26 @@ export class ClusterDestination implements Destination<PlannedChange> {
   rulesFor(host: string): ServedRule[] {
     const { objects, owner } = this.#view;
     return [...objects.find(ruleKey(host))].filter((live) => !isGone(live)).map((live) => ({
+      ...outlineOfLive(live),
       name: live.name,
       encryptedPorts: live.rule?.encryptedPorts ?? NO_ENCRYPTED_PORTS,
       isForeign: live.owner === undefined || live.owner !== (owner ?? live.owner),
     }));
+  }
+
+  servedEntryOf(change: PlannedChange): DiallingEntry {
+    const entry = this.#liveEntryOf(change);
+    const spec = JSON.parse(entry.spec);
+    const id = entry.selector?.[SELECTOR_KEY];
+    if (id === undefined) return spec;
+    const workloads = workloadsFor(this.#view.objects, namespaceOf(entry.name), id);
+    return { ...spec, endpoints: Array.from(workloads, (one) => JSON.parse(one.spec)) };
+  }
+
+  wantedEntryOf(change: PlannedChange): DiallingEntry {
+    const { spec } = decodeObject(change.kind, this.sentOf(change)!);
+    if (!change.isGenerated) return spec;
+    return { ...JSON.parse(this.#liveEntryOf(change).spec), endpoints: [spec as Instance] };
   }
 
   workloadsOf({ name, spec }: TrafficObject): Iterable<TrafficObject> {
@@ -154,6 +175,15 @@ export class ClusterDestination implements Destination<PlannedChange> {
     return [{ ...writeStep({ kind, name, live, resource: route }, false), isSwitch: true }];
   }
 
+  #entriesSelecting({ name, live, resource }: WriteStep): LiveObject[] {
+    const { selectedAs = "" } = live ?? summarizeDesired(resource!);
+    return entriesSelecting({ name, selectedAs }, this.#view.objects);
+  }
+
+  #liveEntryOf({ isGenerated, step, live }: PlannedChange): LiveObject {
+    return isGenerated ? this.#entriesSelecting(step!).find(isReadable)! : live!;
+  }
+
   /** Retries the best list of endpoints. If it now fails differently, a partial list may pass. */
   #retryOf(change: PlannedChange): WriteStep | undefined {
     const [best, ...parts] = this.#refused.get(change) ?? [];
@@ -199,13 +229,17 @@ function endpointsStep(
   return { kind, name, verb: "update", live, resource: newest, endpoints, target: kept.version };
 }
 
-/** Skips objects without an owner, because the index does not keep their `spec`. */
+/** The index does not keep the `spec` of an object without an owner. */
+function isReadable(live: LiveObject): boolean {
+  return live.owner !== undefined && !isGone(live);
+}
+
 function* trafficObjectsOf(
   objects: Iterable<LiveObject>,
   owner: string | undefined,
 ): Generator<TrafficObject, void> {
   for (const live of objects) {
-    if (live.owner === undefined || isGone(live)) continue;
+    if (!isReadable(live)) continue;
     const object = {
       kind: live.kind,
       name: live.name,

@@ -19,6 +19,7 @@ import { deferredRemovals, failureOf, forcedRemovals, type Planned } from "./pla
 import type { WriteStep } from "../plan/step.ts";
 import type { StepsInput } from "./steps_input.ts";
 import { entryOf, withoutEarlyWrites } from "../workloads/early_writes.ts";
+import { withoutWaitingWrites } from "../workloads/tls_writes.ts";
 
 export interface ResolvedSteps {
   /** The changes that pass, retries of blocked ones, and new endpoints for blocked entries. */
@@ -37,7 +38,7 @@ interface Decision {
   readonly kept: ReadonlyMap<PlannedChange, Kept>;
   /** The planned changes that wait, without those of generated WorkloadEntries. */
   readonly waiting: readonly PlannedChange[];
-  /** The entries whose TLS rule is not in the cluster yet, whether or not its write is blocked. */
+  /** The entries and endpoints whose TLS rule is not in the cluster yet, whether or not its write is blocked. */
   readonly tlsWaits: ReadonlyMap<PlannedChange, TlsWait<PlannedChange>>;
   /** The rules that end the TLS of a port that is still in the cluster, each with that entry. */
   readonly tlsHolds: ReadonlyMap<PlannedChange, PlannedChange>;
@@ -70,11 +71,12 @@ export function resolveSteps(
       input,
     );
   }
-  const endpoints = (isBlocked ? retainable(generated, input) : [])
+  const writesTls = changes.some(({ after }) => after?.encrypts);
+  const endpoints = (isBlocked || writesTls ? retainable(generated, input) : [])
     .map((step) => cluster.generated(step, failureOf(step, progress)));
   const kept = resolve([...changes, ...endpoints], cluster, dependences);
   const waiting = changes.filter((change) => kept.has(change));
-  const tlsWaits = findTlsWaits(changes, cluster, () => true);
+  const tlsWaits = findTlsWaits([...changes, ...endpoints], cluster, () => true);
   const tlsHolds = findTlsHolds(changes, () => true);
 
   // 2. A new entry that waits gets no WorkloadEntries. One that is refused inline may pass with them.
@@ -209,12 +211,12 @@ function report(
   return { blocked, problems: removalDeferred(deferred, "a change that it depends on is blocked") };
 }
 
-/** Whether this is the change of a generated WorkloadEntry that waits only for a route. */
+/** Whether this is the change of a generated WorkloadEntry that waits only for a route or TLS. */
 function isRetained({ isGenerated, cause }: PlannedChange): boolean {
   return isGenerated === true && cause === undefined;
 }
 
-/** Adds the entries whose WorkloadEntries stay for a route. */
+/** Adds the entries whose WorkloadEntries wait for a route or TLS. */
 function withRetainingEntries(
   blocked: readonly BlockedObject[],
   { kept }: Decision,
@@ -231,7 +233,7 @@ function withRetainingEntries(
 
 function withoutRetained(
   generated: readonly WriteStep[],
-  { input, kept, waiting }: Decision,
+  { input, kept, waiting, tlsWaits }: Decision,
 ): WriteStep[] {
   const retained = new Set(kept.keys().filter(isRetained).map(({ step }) => step));
   const awaited = new Set(waiting.map((change) => kept.get(change)!.cause.waitsFor));
@@ -239,6 +241,8 @@ function withoutRetained(
   const isTested = (step: WriteStep): boolean =>
     step.verb === "update" && failureOf(step, input.progress) !== undefined &&
     awaited.has(keyOf(entryOf(step)));
-  return generated.filter((step) => !retained.has(step))
+  const awaitingTls = [...tlsWaits.keys()].filter(isRetained).map(({ step }) => step!);
+  return withoutWaitingWrites(generated, awaitingTls, input.workloads.objects)
+    .filter((step) => !retained.has(step))
     .map((step) => isTested(step) ? { ...step, isDryRun: true } : step);
 }
