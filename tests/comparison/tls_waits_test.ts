@@ -169,3 +169,34 @@ for (const kind of ["single", "replica"] as const) {
     assertEquals([await served(world), [...plaintext]], [["10.2.0.1"], ["10.1.0.1"]]);
   });
 }
+
+for (const kind of ["single", "replica"] as const) {
+  const onlyEntries = {
+    from: [{ ...confinement(["*.pay.test"]).from[0], kinds: ["ServiceEntry"] }],
+  };
+
+  Deno.test(`${kind}: a site that may send only entries has none served without TLS`, async () => {
+    await using world = new World(kind, "separate", onlyEntries);
+    const plaintext = await watchPlaintext(world);
+    const objects = [entry("10.1.0.1"), rule(SIMPLE)];
+    const site = await world.connect("a", objects);
+    assertEquals([await served(world), blocksOf(site)], [[], {
+      [RULE]: "rejected",
+      [ENTRY]: RULE,
+    }]);
+    assertMatch(site.blocks.get(RULE)!.remedy, /`kinds: \["ServiceEntry", "DestinationRule"\]`/);
+
+    const again = await grantFiles(world, ["*.pay.test"], "a", objects);
+    assertEquals([await served(world), blocksOf(again), [...plaintext]], [["10.1.0.1"], {}, []]);
+  });
+
+  fullTest(`${kind}: nothing of such a site waits for a rule without TLS`, async () => {
+    await using world = new World(kind, "separate", onlyEntries);
+    await world.receiver.start();
+    const site = await world.connect("a", [entry("10.1.0.1", "pay", ["old.pay.test"])]);
+    const edited = entry("10.1.0.1", "pay", ["old.pay.test", HOST]);
+    await world.publish(site, [edited, rule({ mode: "DISABLE" })]);
+    assertEquals([await served(world), blocksOf(site)], [["10.1.0.1"], { [RULE]: "rejected" }]);
+    assertEquals((await world.receiver.objects()).map(keyOf), [ENTRY]);
+  });
+}

@@ -27,7 +27,7 @@ export interface Unencrypted {
   readonly block: BlockedObject;
 }
 
-/** A receiver does not request the kinds that a source may not send, and so reports no block. */
+/** A peer that does not request DestinationRules reports no block for them. */
 const unrequestedIn = cachedByIdentity((rules: Collection): BlockedObject[] =>
   [...rules].filter(hasTls).map(({ name }) => ({
     kind: RULE,

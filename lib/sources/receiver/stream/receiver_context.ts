@@ -35,6 +35,8 @@ export interface ReceiverStreamContext {
   /** `sink_node.id`. */
   readonly nodeId: string;
   readonly collections: readonly string[];
+  /** Whether DestinationRules are requested only to be refused. See `ungranted_rules.ts`. */
+  readonly refusesRules?: boolean;
   readonly validate: PushValidator;
   readonly batches: PushBatches;
   readonly sender: Sender;

@@ -67,10 +67,19 @@ fullTest("ping: fails, as status does, if a receiver blocks the rule that encryp
   await using web = new WebBackend();
   await using mesh = new Mesh();
   await mesh.start({ from: [{ ...SITES, kinds: ["ServiceEntry"] }] });
-  const edge = await mesh.edge("fra", [
-    service("pay", secure.port, { tls: { insecureSkipVerify: true } }),
-    service("plain", web.port, { tls: { mode: "DISABLE" } }),
-  ]);
+  const plain = service("plain", web.port, { tls: { mode: "DISABLE" } });
+  const edge = await mesh.edge("fra", [service("pay", secure.port, { tls: false }), plain]);
+  await eventually(async () =>
+    assertEquals(failureOf(await ping("pay", ...flagsOf(mesh.receiver))), "none")
+  );
+  // Only a service that is served already can be without its rule.
+  const withTls = (name: string) =>
+    service(name, secure.port, { tls: { insecureSkipVerify: true } });
+  await mesh.edge("fra", [withTls("pay"), withTls("new"), plain]);
+  await eventually(async () => {
+    const failure = failureOf(await ping("new", ...flagsOf(edge)));
+    assertMatch(failure, /^delivery: the sink hq has blocked it.*DestinationRule.*kinds/);
+  });
   for (const at of [edge, mesh.receiver]) {
     await eventually(async () => {
       const failure = failureOf(await ping("pay", ...flagsOf(at)));
