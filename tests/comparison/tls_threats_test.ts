@@ -170,3 +170,21 @@ for (const kind of ["single", "replica"] as const) {
     assertEquals([await served(world), blocksOf(member)], [["10.1.0.1", "10.2.0.1"], {}]);
   });
 }
+
+for (const kind of ["single", "replica"] as const) {
+  for (const host of [HOST, "*.pay.test", "*.test"]) {
+    fullTest(`tls threats, ${kind}: a later rule for ${host} blocks a wildcard rule`, async () => {
+      await using world = new World(kind);
+      await world.receiver.start();
+      const site = await world.connect("a", [entry("10.1.0.1"), rule(TLS, "pay", "*.test")]);
+      await served(world);
+      const remove = await add(world, kind, rule(LIMIT, "git", host));
+      assertEquals([await served(world), blocksOf(site)], [["10.1.0.1"], { [RULE]: "conflict" }]);
+      const name = kind === "single" ? /of another owner/ : /DestinationRule shop\/git/;
+      assertMatch(site.blocks.get(RULE)!.reason, name);
+
+      await remove();
+      assertEquals([await served(world), blocksOf(site)], [["10.1.0.1"], {}]);
+    });
+  }
+}

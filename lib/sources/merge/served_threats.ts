@@ -20,10 +20,11 @@ import {
 } from "../../core/safety/resolve/tls_threats.ts";
 import { policiesOf } from "../../core/safety/rule_policies.ts";
 import type { Collection } from "../../core/snapshot/collection.ts";
+import { hostsOfEntry } from "../../core/snapshot/entry_hosts.ts";
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
 import type { Union } from "./union.ts";
 
-/** A host for which a source has a rule, and which another source's rule covers too. */
+/** A host or wildcard that the rules of several sources cover, and one of those sources. */
 interface Overlap {
   readonly source: string;
   readonly host: string;
@@ -52,8 +53,15 @@ export class ServedThreats {
     if (union.isOwn) return this.#blocks.replace(new Map());
     const rules = union.collections.get(RULE)!;
     if (this.#last?.rules !== rules) this.#last = { rules, overlaps: this.#overlapsIn(rules) };
-    const bySource = Map.groupBy(this.#last.overlaps, ({ source }) => source).entries()
-      .map(([source, all]) => [source, all.flatMap((one) => this.#blockOf(one, rules))] as const);
+    const bySource = Map.groupBy(
+      this.#withCoveredHosts(this.#last.overlaps),
+      ({ source }) => source,
+    )
+      .entries()
+      .map(([source, all]) => {
+        const blocks = all.flatMap((one) => this.#blockOf(one, rules));
+        return [source, [...new Map(blocks.map((one) => [one.name, one])).values()]] as const;
+      });
     return this.#blocks.replace(new Map(bySource));
   }
 
@@ -67,8 +75,27 @@ export class ServedThreats {
         ? [...coveringHosts(host)].flatMap((pattern) => byHost.get(pattern) ?? [])
         : own;
       if (covering.length < 2 || sourcesOf(covering).size < 2) return [];
-      return Array.from(sourcesOf(own), (source) => ({ source, host }));
+      const withTls = covering.filter((rule) => referencesOfResource(RULE, rule).encrypts);
+      if (withTls.length === 0) return [];
+      return Array.from(sourcesOf([...own, ...withTls]), (source) => ({ source, host }));
     });
+  }
+
+  /** Adds the hosts of a source's entries that are below one of its wildcards. */
+  #withCoveredHosts(overlaps: readonly Overlap[]): readonly Overlap[] {
+    const wildcards = Map.groupBy(
+      overlaps.filter(({ host }) => host.startsWith("*")),
+      ({ host }) => host,
+    );
+    if (wildcards.size === 0) return overlaps;
+    const covered = [...this.#union.collections.get(SERVICE_ENTRY)!].flatMap((entry) => {
+      const owner = this.#union.owner(SERVICE_ENTRY, entry.name)!;
+      const isCovered = (host: string): boolean =>
+        Iterator.from(coveringHosts(host))
+          .some((pattern) => wildcards.get(pattern)?.some(({ source }) => source === owner));
+      return hostsOfEntry(entry).filter(isCovered).map((host) => ({ source: owner, host }));
+    });
+    return [...overlaps, ...covered];
   }
 
   #blockOf({ source, host }: Overlap, rules: Collection): BlockedObject[] {

@@ -2,6 +2,7 @@
  * Finds the rules of other people that can cancel a key of one owner's services. Only rules in a
  * service's own namespace count. Their age does not, because re-creating one changes it. No I/O.
  */
+import { cachedByIdentity } from "../../../base/util/cached_by_identity.ts";
 import { type BlockedObject, keyOf } from "../../../base/model/blocks.ts";
 import { fullHost } from "../../../base/model/full_host.ts";
 import { generatorsOf } from "../../../base/model/generated_names.ts";
@@ -9,10 +10,12 @@ import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
 import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
 import { coveringHosts } from "../../../core/convert/analysis/visibility_index.ts";
 import { ROOT_NAMESPACE } from "../../../core/safety/dependence.ts";
+import { referencesOfResource } from "../../../core/safety/references.ts";
 import { RULE } from "../../../core/safety/resolve/host_changes.ts";
 import { findByHost } from "../../../core/safety/resolve/host_index.ts";
 import { findThreats } from "../../../core/safety/resolve/tls_threats.ts";
 import { areMerged, haveCommonCallers } from "../../../core/safety/rule_policies.ts";
+import type { Collection } from "../../../core/snapshot/collection.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import type { ObjectProblem } from "../findings.ts";
 import { type LiveObject, summarizeDesired } from "../live/objects.ts";
@@ -41,6 +44,8 @@ export interface Overlap {
   readonly rule: OwnRule;
   /** Those for the host itself. */
   readonly rivals: readonly LiveObject[];
+  /** Set if the rule is a default for many hosts or namespaces, and the host is that of an entry. */
+  readonly isDefault?: boolean;
 }
 
 /** The search ends here, so that one wildcard rule cannot make every plan slow. */
@@ -53,12 +58,14 @@ export function findCancelledKeys(
 ): CancelledKeys {
   // A refused rule has a finding of its own.
   const refused = new Set(input.refused.map(keyOf));
-  const { wanted, othersFor, explain } = threatViewOf(input);
+  const { served, wanted, othersFor, explain } = threatViewOf(input);
   const blocked = new Map<string, BlockedObject>();
   const warnings = new Map<string, ObjectProblem>();
-  for (const { rule, rivals } of overlaps) {
+  for (const { rule, rivals, isDefault } of overlaps) {
     const { kind, resource: { name }, host } = rule;
     if (refused.has(keyOf({ kind, name }))) continue;
+    // An entry that waits has its own block, and the default still works for the others.
+    if (isDefault && served.entriesFor(host).length === 0) continue;
     if (blocked.size + warnings.size >= MAX_CANCELLED) break;
     const [threat] = kind === RULE ? findThreats(host, wanted, othersFor) : [];
     if (threat !== undefined) {
@@ -77,7 +84,7 @@ export function findCancelledKeys(
 
 /**
  * Takes a few lookups for each of the owner's rules, however many other rules the cluster has. The
- * result depends neither on the owner's entries nor on its refusals.
+ * result does not depend on its refusals, and on its entries only if it {@link hasDefaultTls}.
  */
 export function findOverlaps(input: RulesInput): Overlap[] {
   const overlaps: Overlap[] = [];
@@ -86,7 +93,41 @@ export function findOverlaps(input: RulesInput): Overlap[] {
     const hasWildcard = rule.kind === RULE && isBelowTlsWildcard(rule, input);
     if (rivals.length > 0 || hasWildcard) overlaps.push({ rule, rivals });
   }
-  return overlaps;
+  return [...overlaps, ...overlapsOfDefaults(input)];
+}
+
+/** Whether the owner has a TLS rule whose own host and namespace do not lead to its entries. */
+export function hasDefaultTls({ desired }: Pick<RulesInput, "desired">): boolean {
+  const rules = desired.get(RULE);
+  return rules !== undefined && defaultTlsRules(rules).size > 0;
+}
+
+/** By host, the TLS rules with a wildcard or in the root namespace. */
+const defaultTlsRules = cachedByIdentity((rules: Collection): ReadonlyMap<string, Resource> => {
+  const found = new Map<string, Resource>();
+  for (const rule of rules) {
+    const [host = ""] = summarizeDesired(rule).ruledHosts ?? [];
+    const isDefault = host.startsWith("*") || namespaceOf(rule.name) === ROOT_NAMESPACE;
+    if (isDefault && referencesOfResource(RULE, rule).encrypts) found.set(host, rule);
+  }
+  return found;
+});
+
+/** Yields such a rule for each host of the owner's entries where Istio may prefer another. */
+function* overlapsOfDefaults(input: RulesInput): Iterable<Overlap> {
+  if (!hasDefaultTls(input)) return;
+  const defaults = defaultTlsRules(input.desired.get(RULE)!);
+  for (const entry of input.desired.get(SERVICE_ENTRY) ?? []) {
+    for (const host of summarizeDesired(entry).hosts) {
+      const patterns = [...coveringHosts(host)];
+      const [resource] = patterns.flatMap((pattern) => defaults.get(pattern) ?? []);
+      if (resource === undefined) continue;
+      const rule = { kind: RULE, resource, namespace: namespaceOf(entry.name), host };
+      if (othersCovering(rule, patterns, input).length > 0) {
+        yield { rule, rivals: [], isDefault: true };
+      }
+    }
+  }
 }
 
 function* ownRules({ desired, clusterDomain }: RulesInput): Iterable<OwnRule> {
@@ -133,14 +174,20 @@ function judgeRival(contest: Contest, ports: readonly number[]): ObjectProblem |
   return rivalRule(contest, loss, isMergeEnough);
 }
 
-/** Looks up every wildcard that can apply, so that a watch notices a change of any of them. */
 function isBelowTlsWildcard(rule: OwnRule, input: RulesInput): boolean {
-  const patterns = [...coveringHosts(rule.host)].slice(1);
-  return [rule.namespace, ROOT_NAMESPACE]
-    .flatMap((namespace) =>
-      patterns.flatMap((one) => othersFor({ ...rule, namespace }, one, input))
-    )
-    .some((live) => live.rule!.encrypts);
+  const wildcards = [...coveringHosts(rule.host)].slice(1);
+  return othersCovering(rule, wildcards, input).some((live) => live.rule!.encrypts);
+}
+
+/** Looks up every pattern, so that a watch notices a change of any of them. */
+function othersCovering(
+  rule: OwnRule,
+  patterns: readonly string[],
+  input: RulesInput,
+): LiveObject[] {
+  return [rule.namespace, ROOT_NAMESPACE].flatMap((namespace) =>
+    patterns.flatMap((one) => othersFor({ ...rule, namespace }, one, input))
+  );
 }
 
 /** Returns the other owners' rules of the same kind and namespace for a host, sorted by name. */

@@ -1,6 +1,7 @@
 /** Reports other people's rules that can cancel a key, and notices when one of them changes. */
 import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
 import type { Collections } from "../../../core/snapshot/collection.ts";
+import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import type { ChangeListener, Cluster } from "../live/cluster.ts";
 import { ownerLabel } from "../live/objects.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
@@ -8,6 +9,7 @@ import {
   type CancelledKeys,
   findCancelledKeys,
   findOverlaps,
+  hasDefaultTls,
   type Overlap,
 } from "./cancelled_keys.ts";
 import type { RulesInput } from "./tls_threats.ts";
@@ -15,7 +17,7 @@ import type { RulesInput } from "./tls_threats.ts";
 type Watched = Pick<Cluster, "objects" | "readers">;
 
 interface Search {
-  /** The cluster's domain and the owner's collections of rules, compared by identity. */
+  /** The cluster's domain and the collections that the search has read, compared by identity. */
   readonly inputs: readonly unknown[];
   readonly overlaps: readonly Overlap[];
 }
@@ -45,7 +47,8 @@ export class RivalWatch implements Disposable {
   ): CancelledKeys {
     const { objects } = this.#cluster;
     const input = { desired, refused, clusterDomain, objects, label: this.#label };
-    const inputs = [clusterDomain, ...RULE_KINDS.map((kind) => desired.get(kind))];
+    const entries = hasDefaultTls(input) ? desired.get(SERVICE_ENTRY) : undefined;
+    const inputs = [clusterDomain, entries, ...RULE_KINDS.map((kind) => desired.get(kind))];
     if (!this.#last?.inputs.every((one, at) => one === inputs[at])) {
       this.#last = { inputs, overlaps: this.#search(input) };
     }
