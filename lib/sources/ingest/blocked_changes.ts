@@ -160,14 +160,12 @@ export class BlockedChanges {
 
   /** Takes objects out of the set, and judges them as if they had just been sent. */
   evict(set: SourceSet, objects: readonly ObjectName[], conflicts: Conflicts): AppliedPushes {
-    const collections = new Map(set.collections);
     const sent = objects.map(({ kind, name }) => {
       const resource = set.collections.get(kind)!.get(name)!;
-      collections.set(kind, collections.get(kind)!.patch([], [name]));
       return { kind, name, received: { resource, upstreamVersion: "" } };
     });
     return new BlockedChanges([...sent, ...this.changes], [])
-      .apply(withCollections(set, collections), [], conflicts);
+      .apply(without(set, objects), [], conflicts);
   }
 
   /**

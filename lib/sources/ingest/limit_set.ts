@@ -1,5 +1,6 @@
 /** Counts the resources of a source, and filters them by namespace, kind or name. */
 import { matchesAny } from "../../base/util/pattern.ts";
+import { keyOf, type ObjectName } from "../../base/model/blocks.ts";
 import type { Resource } from "../../base/model/resource.ts";
 import type { SourceSet } from "./received.ts";
 import type { Collections } from "../../core/snapshot/collection.ts";
@@ -48,6 +49,12 @@ export function without(
     set.collections.get(kind) === collection
   );
   return same ? set : { collections, upstreamVersions: versions };
+}
+
+export function withoutObjects(set: SourceSet, objects: readonly ObjectName[]): SourceSet {
+  if (objects.length === 0) return set;
+  const keys = new Set(objects.map(keyOf));
+  return without(set, (kind, { name }) => keys.has(keyOf({ kind, name })));
 }
 
 /** Returns the resources of `collections` whose names are also in `others`. */

@@ -21,7 +21,10 @@ export interface Reviewed {
   /** See `placeholders.ts`. */
   readonly hasPlaceholders: boolean;
   readonly hasWinningPlaceholder: boolean;
+  /** See `lost_entries.ts`. */
+  readonly hasLostEntries: boolean;
   review(): void;
+  holdBackTakeovers(): boolean;
 }
 
 export interface ReviewQueueOptions<Source> {
@@ -40,6 +43,8 @@ export class ReviewQueue<Source extends Reviewed> {
   /** The names under which a set has changed. */
   readonly #changed = new Set<string>();
   readonly #due = new Set<Source>();
+  /** The sources with an entry that may take over a host. */
+  readonly #losers = new Set<Source>();
   #isScheduled = false;
 
   constructor(options: ReviewQueueOptions<Source>) {
@@ -53,7 +58,12 @@ export class ReviewQueue<Source extends Reviewed> {
     else this.#waiting.delete(source);
   }
 
+  addLoser(source: Source): void {
+    this.#losers.add(source);
+  }
+
   delete(source: Source): void {
+    this.#losers.delete(source);
     this.judged(source, undefined);
     this.#due.delete(source);
   }
@@ -90,9 +100,10 @@ export class ReviewQueue<Source extends Reviewed> {
 
   /**
    * Reviews at once the sources with an object that the union would serve, but must not: a rule for
-   * the host of a refused entry, or a placeholder.
+   * the host of a refused entry, an entry that would take over without TLS, or a placeholder.
    */
   reviewWinners(): void {
+    this.#reviewTakeovers();
     for (const [source, inputs] of [...this.#waiting]) {
       if (inputs.hasDisplacedRule()) source.review();
     }
@@ -107,6 +118,15 @@ export class ReviewQueue<Source extends Reviewed> {
       }
     }
     if (this.#due.size > 0) this.schedule();
+  }
+
+  /** An entry that is held back leaves its host to the next loser, which must be reviewed too. */
+  #reviewTakeovers(): void {
+    let hasHeldBack = true;
+    while (hasHeldBack) {
+      hasHeldBack = [...this.#losers].filter((source) => source.holdBackTakeovers()).length > 0;
+    }
+    for (const source of this.#losers) if (!source.hasLostEntries) this.#losers.delete(source);
   }
 
   #reviewDue(): void {

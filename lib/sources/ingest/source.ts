@@ -15,7 +15,8 @@ import type {
   TakeResult,
 } from "./source_connection.ts";
 import { Expiry } from "./expiry.ts";
-import { countByKind, limitTo } from "./limit_set.ts";
+import { countByKind, limitTo, withoutObjects } from "./limit_set.ts";
+import { LostEntries } from "./lost_entries.ts";
 import type { SourceStatus } from "./source_events.ts";
 import { isSite, siteSourceName, type SourcePolicy } from "./source_rules.ts";
 import { RejectedPushes } from "./rejected_pushes.ts";
@@ -46,6 +47,7 @@ import { screenPush, versionsForTunnel } from "./tunnelled.ts";
 import type { Collections } from "../../core/snapshot/collection.ts";
 import type { SiteReport } from "../../base/model/fleet.ts";
 import type { LeadFeed } from "../../base/model/primary.ts";
+import { RULE } from "../../core/safety/resolve/host_changes.ts";
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
 import { ServedLead } from "./served_lead.ts";
 import { RECONNECT_PHRASES } from "../../base/model/wire_phrases.ts";
@@ -68,6 +70,7 @@ export class KnownSource extends SourceResources {
   #lastPushAt: number | undefined;
   readonly #rejected = new RejectedPushes<ActiveStream | undefined>();
   readonly #record: DeliveryRecord;
+  readonly #lostEntries = new LostEntries();
 
   constructor(stored: StoredSource, context: SourceContext<KnownSource>) {
     super(stored, context);
@@ -107,6 +110,10 @@ export class KnownSource extends SourceResources {
     if (!this.hasPlaceholders) return false;
     const lost = new Set(this.#conflicts()?.lost.map(keyOf));
     return this.blocked.placeholders.some((one) => !lost.has(keyOf(one)));
+  }
+
+  get hasLostEntries(): boolean {
+    return !this.#lostEntries.isEmpty;
   }
 
   get stream(): ActiveStream | undefined {
@@ -149,6 +156,30 @@ export class KnownSource extends SourceResources {
     } else this.#context.judged(this, undefined);
     this.#updateBlocks();
     if (this.#record.blocks !== before) stream?.onBlocks?.();
+  }
+
+  /**
+   * Judges the entries that have just won their hosts as new ones, and takes those that lack their
+   * TLS out of the set. Returns whether there were any.
+   */
+  holdBackTakeovers(): boolean {
+    const conflicts = this.#conflicts();
+    const winners = this.#lostEntries.takeWinners(conflicts?.lost ?? []);
+    const hasRules = Boolean(this.set.collections.get(RULE)?.size) ||
+      this.blocked.objects.some(({ kind }) => kind === RULE);
+    if (winners.length === 0 || !hasRules) return false;
+    const { set, blocked } = this.#admit([], conflicts, winners);
+    const keys = new Set(winners.map(keyOf));
+    const waiting = blocked.objects.filter((one) => one.awaitsTls && keys.has(keyOf(one)));
+    if (waiting.length === 0) return false;
+    if (this.#stream !== undefined) this.#stream.blocked = blocked;
+    // They were never served, so the guard must not hold their loss.
+    const served = this.#context.siteOf(this) ?? this;
+    served.withdraw(withoutObjects(served.accepted, waiting));
+    void this.adopt(set, false);
+    this.offerPlaceholders(this.blocked.placeholders);
+    this.#context.outdated(this);
+    return true;
   }
 
   mayHave({ kind, name }: ObjectName): boolean {
@@ -404,7 +435,11 @@ export class KnownSource extends SourceResources {
     if (others) served.withdraw(withoutWithdrawnHosts(served.accepted, grants, others, this.hosts));
   }
 
-  #admit(pushes: readonly AcceptedPush[], conflicts: SourceConflicts | undefined): AppliedPushes {
+  #admit(
+    pushes: readonly AcceptedPush[],
+    conflicts: SourceConflicts | undefined,
+    renewed: readonly ObjectName[] = [],
+  ): AppliedPushes {
     const site = this.#context.siteOf(this);
     const inputs = conflicts && new JudgementInputs(conflicts);
     const { tolerated, ...applied } = admitPushes({
@@ -413,7 +448,8 @@ export class KnownSource extends SourceResources {
       grants: this.#grantsWithHistory,
       conflicts: inputs,
       hosts: this.hosts,
-      served: (site ?? this).accepted,
+      served: withoutObjects((site ?? this).accepted, renewed),
+      renewed,
       held: this.#heldChanges,
       site: site?.set,
     }, pushes);
@@ -443,6 +479,8 @@ export class KnownSource extends SourceResources {
   #updateBlocks(): void {
     const conflicts = this.#conflicts();
     if (conflicts === undefined) return;
+    this.#lostEntries.add(conflicts.lost);
+    if (this.hasLostEntries) this.#context.hasLost(this);
     this.#record.setNotes(conflicts.notes ?? []);
     this.#record.setBlocked([
       ...conflicts.undelivered,

@@ -32,6 +32,8 @@ export interface AdmissionInput extends AppliedPushes {
   /** The changes from `served` to `set` that the guard holds. */
   readonly held: readonly BlockedObject[];
   readonly site: SourceSet | undefined;
+  /** The objects of `set` to judge as if they had just been sent. */
+  readonly renewed?: readonly ObjectName[];
 }
 
 export interface Admitted extends AppliedPushes, Partial<Pick<Admission, "tolerated">> {}
@@ -92,6 +94,10 @@ export function admitPushes(input: AdmissionInput, pushes: readonly AcceptedPush
   };
   const start = input.blocked.reopen(input.set, held, served, checks);
   let applied = start.blocked.apply(start.set, pushes, checks);
+  const renewed = input.renewed?.filter(({ kind, name }) =>
+    applied.set.collections.get(kind)?.get(name)
+  );
+  if (renewed?.length) applied = applied.blocked.evict(applied.set, renewed, checks);
   if (site !== undefined && pushes.length > 0 && applied.blocked.objects.length > 0) {
     applied = applied.blocked.inherit(applied.set, limitTo(site, grants.namespaces), checks);
   }

@@ -86,6 +86,8 @@ export interface SourceContext<Source> extends SourceServices {
   readonly judged: (source: Source, inputs: JudgementInputs | undefined) => void;
   /** Schedules a review of the source, and of the others that the changes so far concern. */
   readonly outdated: (source: Source) => void;
+  /** Called when the source has an entry that has lost a conflict. See `lost_entries.ts`. */
+  readonly hasLost: (source: Source) => void;
   readonly siteOf: (member: Source) => Source | undefined;
   /** The maximum size of one source's set, in bytes. */
   readonly maxSetBytes: number;

@@ -108,6 +108,7 @@ export class Sources implements PullConnector, AsyncDisposable {
       },
       judged: (source, inputs) => this.#reviews.judged(source, inputs),
       outdated: (source) => this.#reviews.schedule([source]),
+      hasLost: (source) => this.#reviews.addLoser(source),
       siteOf: (member) => this.#sites.of(member),
     };
   }
