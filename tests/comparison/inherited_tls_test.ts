@@ -75,11 +75,15 @@ for (const kind of ["single", "replica"] as const) {
       assertEquals([blocksOf(fra), blocksOf(ams)], [{}, {}]);
     });
 
-    fullTest(`${title}: an owner that keeps its entry decides on its TLS`, async () => {
-      await using world = new World(kind, mode);
-      const { fra, exposing, publish } = await twoSites(world);
-      await publish([entry("10.1.0.1"), rule(LIMIT, "encrypt")]);
-      assertEquals([blocksOf(fra), exposing.length > 0], [{}, true]);
-    });
+    fullTest(
+      `${title}: an owner that keeps its entry decides on its TLS, unless it shares it`,
+      async () => {
+        await using world = new World(kind, mode);
+        const { fra, exposing, publish } = await twoSites(world);
+        await publish([entry("10.1.0.1"), rule(LIMIT, "encrypt")]);
+        const expected = mode === "merge" ? [{ [SHARED]: "conflict" }, false] : [{}, true];
+        assertEquals([blocksOf(fra), exposing.length > 0], expected);
+      },
+    );
   }
 }

@@ -75,6 +75,11 @@ export function leaveMark(entry: string): string {
   return markOf("leave", entry);
 }
 
+/** Stands for a member of a shared host whose own rule encrypts this port. */
+export function tlsMark(host: string, port: number): string {
+  return markOf("tls", host, `${port}`);
+}
+
 /** Stands for a vote to move a shared entry: the site has its own under this `namespace/name`. */
 export function moveMark(entry: string): string {
   return markOf("move", entry);

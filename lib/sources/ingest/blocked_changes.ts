@@ -57,6 +57,11 @@ export class BlockedChanges {
     );
   }
 
+  /** The blocked versions of DestinationRules, valid or not. */
+  get rules(): readonly Resource[] {
+    return this.changes.flatMap((one) => one.kind === RULE ? resourceOf(one) ?? [] : []);
+  }
+
   /** Returns the blocked version of a DestinationRule, if it is valid. */
   rule(name: string): Resource | undefined {
     return this.changes.find((one) => one.kind === RULE && one.name === name)?.received?.resource;

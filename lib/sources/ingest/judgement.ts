@@ -25,7 +25,7 @@ import {
   withoutCauses,
 } from "./predicted_changes.ts";
 import { type JudgedChange, RefusedHosts } from "./refused_hosts.ts";
-import { findThreatenedChanges } from "./tls_threats.ts";
+import { findSharedTls, findThreatenedChanges } from "./tls_threats.ts";
 
 export interface Judgement {
   /** The objects whose change is not served, by key, each with its cause. */
@@ -139,7 +139,8 @@ function barPlaintext(verdicts: Verdicts, submission: Submission): Verdicts {
   const joined = bar(verdicts, findRulesLostByJoining(verdicts.changes, submission.conflicts));
   const { changes, predicted, excluded } = joined;
   const barred = bar(joined, findLosersWithoutTls(changes, predicted, excluded, submission));
-  return bar(barred, findThreatenedChanges(barred.changes, submission));
+  const shared = bar(barred, findSharedTls(barred.changes, submission));
+  return bar(shared, findThreatenedChanges(shared.changes, submission));
 }
 
 /** Blocks the changes that have a key in `causes`, and keeps them out of the set. */

@@ -12,8 +12,11 @@ import type { TrafficObject } from "../../core/safety/resolve/needs.ts";
 import type { Conflicts } from "./judgement_terms.ts";
 
 /** The queries that a judgement can make about the other sources. */
-export interface OtherSources
-  extends Pick<Conflicts, "lost" | "predict" | "othersFor" | "isServed" | "joinedHosts"> {
+export interface OtherSources extends
+  Pick<
+    Conflicts,
+    "lost" | "predict" | "othersFor" | "isServed" | "joinedHosts" | "membersNeedTls"
+  > {
   /** The result adds the keys that it reads to `reads`. */
   readonly existingHosts: (domain: string, reads: Set<string>) => ExistingHosts;
 }
@@ -41,6 +44,8 @@ export class JudgementInputs {
   #predictions: Prediction[] = [];
   /** The objects of which no other source had a copy served. */
   #unserved: Pick<Prediction, "kind" | "resource">[] = [];
+  /** The ports whose TLS a member has needed. */
+  readonly #neededTls: { readonly host: string; readonly port: number }[] = [];
   /** By kind and host. */
   readonly #surroundings = new Map<string, Surrounding>();
 
@@ -53,7 +58,7 @@ export class JudgementInputs {
   }
 
   get hasPredictions(): boolean {
-    return this.#predictions.length + this.#surroundings.size > 0;
+    return this.#predictions.length + this.#surroundings.size + this.#neededTls.length > 0;
   }
 
   othersFor(kind: string, host: string): readonly TrafficObject[] {
@@ -71,6 +76,12 @@ export class JudgementInputs {
   /** Not recorded: the prediction for a rule that follows from it changes with the host's owner. */
   joinedHosts(entry: Resource): readonly string[] {
     return this.#conflicts.joinedHosts?.(entry) ?? [];
+  }
+
+  membersNeedTls(host: string, port: number): boolean {
+    const isNeeded = this.#conflicts.membersNeedTls?.(host, port) === true;
+    if (isNeeded) this.#neededTls.push({ host, port });
+    return isNeeded;
   }
 
   existingHosts(domain: string): ExistingHosts {
@@ -126,10 +137,11 @@ export class JudgementInputs {
    * recorded index keys do not cover. Asking costs far less than a judgement.
    */
   hasOtherConflicts(): boolean {
-    const { isServed, othersFor } = this.#conflicts;
+    const { isServed, othersFor, membersNeedTls } = this.#conflicts;
     const hasChanged = ({ kind, host, objects }: Surrounding): boolean =>
       JSON.stringify(othersFor?.(kind, host) ?? []) !== JSON.stringify(objects);
     if (this.#surroundings.values().some(hasChanged)) return true;
+    if (this.#neededTls.some(({ host, port }) => !membersNeedTls?.(host, port))) return true;
     if (this.#unserved.some(({ kind, resource }) => isServed?.(kind, resource))) return true;
     return this.#predictions.some(({ kind, resource, removed, refusedHosts, conflict }) => {
       let hasNewQuestion = false;

@@ -49,6 +49,8 @@ export interface Conflicts extends Pick<Surroundings, "othersFor" | "retainedHos
   readonly isServed?: ((kind: string, resource: Resource) => boolean) | undefined;
   /** Returns the hosts of an entry whose rules another source would decide, if it were served. */
   readonly joinedHosts?: ((entry: Resource) => readonly string[]) | undefined;
+  /** Whether a member of the source's shared host has sent a rule that encrypts the port. */
+  readonly membersNeedTls?: ((host: string, port: number) => boolean) | undefined;
   /** Returns a resource as it would be served, with complete hosts. */
   complete(kind: string, resource: Resource): Resource;
   /** Applies the source's grants to changes of its set. Absent if it has no restrictions. */

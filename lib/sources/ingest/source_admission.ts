@@ -88,6 +88,7 @@ export function admitPushes(input: AdmissionInput, pushes: readonly AcceptedPush
     othersFor: (kind, host) => conflicts.othersFor(kind, host),
     isServed: (kind, one) => conflicts.isServed(kind, one),
     joinedHosts: (entry) => conflicts.joinedHosts(entry),
+    membersNeedTls: (host, port) => conflicts.membersNeedTls(host, port),
     retainedHostsOf: (entry) => servedHostsOf(entry, served, conflicts.lost),
     complete: (kind, one) => hosts.completeOne(kind, one),
     ...(isRestricted(grants) && { restrict }),

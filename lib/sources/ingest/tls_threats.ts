@@ -1,6 +1,7 @@
 /**
  * On a single receiver, the rules that can cancel a source's TLS are those of other sources, and of
- * the receiver's own files. This lets `core/safety/resolve/tls_threats.ts` read them.
+ * the receiver's own files. This lets `core/safety/resolve/tls_threats.ts` read them, and
+ * `sources/hosts/shared_tls.ts` the source's own.
  */
 import { type BlockCause, keyOf } from "../../base/model/blocks.ts";
 import { hostsOfRuleSpec } from "../../base/model/full_host.ts";
@@ -11,12 +12,16 @@ import { RULE, trafficObjectOf } from "../../core/safety/resolve/host_changes.ts
 import { findByHost } from "../../core/safety/resolve/host_index.ts";
 import type { ResourceChange } from "../../core/safety/resolve/resolve_set.ts";
 import { findThreatWaits, type OwnObjects } from "../../core/safety/resolve/tls_threats.ts";
+import { referencesOfResource } from "../../core/safety/references.ts";
 import { policiesOf } from "../../core/safety/rule_policies.ts";
 import type { Collections } from "../../core/snapshot/collection.ts";
 import { hostsOfEntry } from "../../core/snapshot/entry_hosts.ts";
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
+import { findNeededTls } from "../hosts/shared_tls.ts";
 import { asRule, explainToSource, portsOf } from "../merge/served_threats.ts";
 import type { Submission } from "./predicted_changes.ts";
+
+type Finder = (kind: string, host: string) => Resource[];
 
 /** Returns, by key, the causes of the changes that would leave a port in plaintext. */
 export function findThreatenedChanges(
@@ -29,8 +34,8 @@ export function findThreatenedChanges(
   const writes = traffic.filter(({ cause, desired }) => cause === undefined && desired)
     .map(({ kind, name, desired }) => ({ kind, name, hosts: hostsOf(kind, desired!) }));
   return findThreatWaits(writes, {
-    served: ownObjects(stored, traffic, ({ delivered }) => delivered),
-    wanted: ownObjects(stored, traffic, (one) => one.cause ? one.delivered : one.desired),
+    served: ownObjects(finderOf(stored, traffic, ({ delivered }) => delivered)),
+    wanted: ownObjects(finderOf(stored, traffic, (one) => one.cause ? one.delivered : one.desired)),
     othersFor: (namespace, host) =>
       othersFor(RULE, host).filter(({ name }) => namespaceOf(name) === namespace)
         .map(({ name, spec }) => ({ ...policiesOf(spec), name })),
@@ -38,12 +43,34 @@ export function findThreatenedChanges(
   });
 }
 
-/** Returns the stored objects, with one version of each of those that change. */
-function ownObjects(
+/** Returns, by key, the causes of the changes that would end the TLS of a shared host's member. */
+export function findSharedTls(
+  changes: readonly ResourceChange[],
+  { stored, conflicts: { membersNeedTls: isNeeded } }: Submission,
+): Map<string, BlockCause> {
+  const waits = new Map<string, BlockCause>();
+  const edits = changes.filter(({ kind, delivered, cause }) =>
+    kind === RULE && delivered && !cause && referencesOfResource(RULE, delivered).encrypts
+  );
+  if (isNeeded === undefined || edits.length === 0) return waits;
+  const traffic = changes.filter(({ kind }) => kind === SERVICE_ENTRY || kind === RULE);
+  const wantedFor = finderOf(stored, traffic, ({ desired }) => desired);
+  for (const edit of edits) {
+    const cause = findNeededTls(referencesOfResource(RULE, edit.delivered!), {
+      wantedFor,
+      isNeeded,
+    });
+    if (cause !== undefined) waits.set(keyOf(edit), cause);
+  }
+  return waits;
+}
+
+/** Finds by host the stored objects, with one version of each of those that change. */
+function finderOf(
   stored: Collections,
   changes: readonly ResourceChange[],
   versionOf: (change: ResourceChange) => Resource | undefined,
-): OwnObjects {
+): Finder {
   const changed = new Set(changes.map(keyOf));
   const versions = new Multimap<Resource>();
   for (const change of changes) {
@@ -52,12 +79,15 @@ function ownObjects(
     if (version === undefined) continue;
     for (const host of hostsOf(kind, version)) versions.add(`${kind} ${host}`, version);
   }
-  const find = (kind: string, host: string): Resource[] => {
+  return (kind, host) => {
     const all = stored.get(kind);
     const unchanged = (all ? findByHost(kind, all, host) : [])
       .filter(({ name }) => !changed.has(keyOf({ kind, name })));
     return [...unchanged, ...versions.get(`${kind} ${host}`)];
   };
+}
+
+function ownObjects(find: Finder): OwnObjects {
   return {
     entriesFor: (host) => find(SERVICE_ENTRY, host).map(portsOf),
     rulesFor: (namespace, host) =>

@@ -122,6 +122,11 @@ export class MemberRules {
       .find((resource) => resource && this.judge({ source, resource }).is === "equal");
   }
 
+  /** Returns the source's rules for a host, whether or not they are served. */
+  sentFor(source: MergeSource, host: string): Resource[] {
+    return findByHost(this.kind, this.#sent.get(source) ?? EMPTY, host);
+  }
+
   blockedOf(source: MergeSource): readonly BlockedRule[] {
     return this.#blocked.get(source) ?? [];
   }

@@ -197,6 +197,11 @@ export class MergeController implements Disposable {
     return this.#union?.joinedHosts(source, entry) ?? [];
   }
 
+  /** See {@link Union.memberRulesOf}. */
+  memberRulesOf(source: string, host: string): ReadonlyMap<string, readonly Resource[]> {
+    return this.#union?.memberRulesOf(source, host) ?? new Map();
+  }
+
   /** A source's own traffic rule does not count, because it may be a placeholder that has just won. */
   isServed(source: string, kind: string, { name, version }: Resource): boolean {
     if (RULE_KINDS.includes(kind) && this.#union?.owner(kind, name) === source) return false;

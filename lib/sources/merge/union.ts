@@ -330,6 +330,17 @@ export class Union {
     return this.#hosts.predictRuleOwners({ source, resource }).map(({ host }) => host);
   }
 
+  /** Returns the members of a source's entry for a host, each with its DestinationRules for it. */
+  memberRulesOf(name: string, host: string): Map<string, Resource[]> {
+    const [destinations] = this.#rules;
+    const members = this.shared.values()
+      .filter(({ owner }) =>
+        owner.source.name === name && hostsOfEntry(owner.resource).includes(host)
+      )
+      .flatMap(({ members }) => members);
+    return new Map(members.map(({ source }) => [source.name, destinations!.sentFor(source, host)]));
+  }
+
   /** Returns the source served under this name, if any. For a merged entry, it is the owner. */
   owner(kind: string, name: string): string | undefined {
     return this.#kinds.get(kind)?.owner(name)?.name;

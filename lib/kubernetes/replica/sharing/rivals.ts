@@ -49,6 +49,7 @@ import { findBrokenRoutes, foreignObject, isWrittenRule } from "./lost_objects.t
 import { joinOffersOf, withoutYieldingEntries } from "./mutual_waits.ts";
 import { findRulesInStages, stageMarksOf } from "./owner_stages.ts";
 import { mayHaveRule, type Outlook } from "./rule_rights.ts";
+import { findSharedTls, tlsMarksOf } from "./shared_tls.ts";
 import { planRules, type RulePlan } from "./site_rules.ts";
 import { type Contenders, settleSuccession } from "./succession.ts";
 import { withWaitingPolicies } from "./waiting_policies.ts";
@@ -117,6 +118,7 @@ export class SourceRivals implements Rivals {
       ...rules?.equal.flatMap(marksOfSent) ?? [],
       ...waiting,
       ...site ? [...joinOffersOf(plan, input), ...stageMarksOf(plan, input)] : [],
+      ...tlsMarksOf(input),
     ]);
 
     // 2. So do its routes to subsets that it has lost, and disconnected sources' rules for what
@@ -141,7 +143,10 @@ export class SourceRivals implements Rivals {
     const settled = {
       ...plan,
       writes,
-      waits: findInheritedTls({ writes, departures }, input, this.#options.followed),
+      waits: new Map([
+        ...findSharedTls({ writes, orphans: plan.orphans }, input, this.#options.followed),
+        ...findInheritedTls({ writes, departures }, input, this.#options.followed),
+      ]),
       displaced,
       offers,
       departures,

@@ -6,6 +6,7 @@
  */
 import type { SourceConflicts, UnionChanges } from "../../ingest/source_context.ts";
 import type { BlockedObject } from "../../../base/model/blocks.ts";
+import { hasTlsFor } from "../../hosts/shared_tls.ts";
 import { conflictBlock } from "../../merge/hidden.ts";
 import type { MergeController } from "../../merge/merge_controller.ts";
 import { LOCAL_PART } from "../../../core/publish/source_states.ts";
@@ -57,6 +58,10 @@ export class UnionConflicts {
       othersFor: (kind, host) => merge.othersFor(source, kind, host),
       isServed: (kind, resource) => merge.isServed(source, kind, resource),
       joinedHosts: (entry) => merge.joinedHosts(source, entry),
+      membersNeedTls: (host, port) =>
+        merge.memberRulesOf(source, host).entries().some(([site, stored]) =>
+          hasTlsFor([...stored, ...sources.blockedChanges(site).rules], host, port)
+        ),
       existingHosts: (domain, reads) => {
         reads.add(NETWORK_KEY);
         return { ...merge.existingHostsOf(source, domain, reads), network: ranges?.network };

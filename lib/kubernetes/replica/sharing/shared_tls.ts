@@ -1,0 +1,70 @@
+/**
+ * Applies `sources/hosts/shared_tls.ts` to a replica's plan. The cluster has only the owner's rules,
+ * so each member lists in its Lease the ports that its own rules encrypt.
+ */
+import { type BlockCause, keyOf } from "../../../base/model/blocks.ts";
+import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
+import { referencesOfResource } from "../../../core/safety/references.ts";
+import { RULE } from "../../../core/safety/resolve/host_changes.ts";
+import { findByHost } from "../../../core/safety/resolve/host_index.ts";
+import { findNeededTls, hasTlsFor } from "../../../sources/hosts/shared_tls.ts";
+import { withReferences } from "../../sink/live/cluster_change.ts";
+import { isGone, type LiveObject, ownerLabel, ownerNameOf } from "../../sink/live/objects.ts";
+import { SELECTOR_KEY } from "../../sink/live/spec_summary.ts";
+import type { ClusterPlan, PlanInput } from "../../sink/plan/plan.ts";
+import { workloadsFor } from "../../sink/workloads/selection.ts";
+import { tlsMark } from "../lease_offers.ts";
+import type { OtherSites } from "./other_sites.ts";
+
+/** Returns a mark for each port of a shared host that the source, as a member, encrypts. */
+export function tlsMarksOf(input: PlanInput): string[] {
+  return [...input.memberships?.values() ?? []].flatMap(({ entry }) =>
+    entry.hosts.flatMap((host) => {
+      const rules = sentFor(RULE, host, input);
+      if (rules.length === 0) return [];
+      return withReferences({ ...entry, live: entry }).before?.ports
+        .filter((port) => hasTlsFor(rules, host, port))
+        .map((port) => tlsMark(host, port)) ?? [];
+    })
+  );
+}
+
+/** Returns the cause of each edit or deletion of a rule that waits, by key. */
+export function findSharedTls(
+  { writes, orphans }: Pick<ClusterPlan, "writes" | "orphans">,
+  input: PlanInput,
+  sites: OtherSites,
+): Map<string, BlockCause> {
+  const wantedFor = (kind: string, host: string): Resource[] => sentFor(kind, host, input);
+  const isNeeded = (host: string, port: number): boolean => {
+    const mark = tlsMark(host, port);
+    return membersOf(host, input).some((site) => sites.siteFacts(site)?.offers?.marks.has(mark));
+  };
+  const waits = new Map<string, BlockCause>();
+  for (const live of [...writes.flatMap(({ live }) => live ?? []), ...orphans]) {
+    if (!live.rule?.encrypts || isGone(live)) continue;
+    const cause = findNeededTls(withReferences({ ...live, live }).before!, { wantedFor, isNeeded });
+    if (cause !== undefined) waits.set(keyOf(live), cause);
+  }
+  return waits;
+}
+
+/** Returns the other sites with endpoints in the source's entry for a host. */
+function membersOf(host: string, { objects, owner }: PlanInput): string[] {
+  const workloadsOf = ({ name, selector }: LiveObject): LiveObject[] => {
+    const id = selector?.[SELECTOR_KEY];
+    return id === undefined ? [] : [...workloadsFor(objects, namespaceOf(name), id)];
+  };
+  const sites = [...objects.find(host)].filter((entry) => entry.owner === ownerLabel(owner))
+    .flatMap(workloadsOf).flatMap((one) => ownerNameOf(one) ?? []);
+  return [...new Set(sites)].filter((site) => site !== owner);
+}
+
+/** A refused object counts too, because it shows what the source wants. */
+function sentFor(kind: string, host: string, { desired, refused }: PlanInput): Resource[] {
+  const all = desired.get(kind);
+  const others = [...refused?.values() ?? []]
+    .filter((one) => one.kind === kind).map(({ resource }) => resource)
+    .filter((one) => referencesOfResource(kind, one).hosts.includes(host));
+  return [...all ? findByHost(kind, all, host) : [], ...others];
+}
