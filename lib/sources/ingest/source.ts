@@ -47,6 +47,7 @@ import { screenPush, versionsForTunnel } from "./tunnelled.ts";
 import type { Collections } from "../../core/snapshot/collection.ts";
 import type { SiteReport } from "../../base/model/fleet.ts";
 import type { LeadFeed } from "../../base/model/primary.ts";
+import { referencesOfResource } from "../../core/safety/references.ts";
 import { RULE } from "../../core/safety/resolve/host_changes.ts";
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
 import { ServedLead } from "./served_lead.ts";
@@ -165,9 +166,7 @@ export class KnownSource extends SourceResources {
   holdBackTakeovers(): boolean {
     const conflicts = this.#conflicts();
     const winners = this.#lostEntries.takeWinners(conflicts?.lost ?? []);
-    const hasRules = Boolean(this.set.collections.get(RULE)?.size) ||
-      this.blocked.objects.some(({ kind }) => kind === RULE);
-    if (winners.length === 0 || !hasRules) return false;
+    if (winners.length === 0) return false;
     const { set, blocked } = this.#admit([], conflicts, winners);
     const keys = new Set(winners.map(keyOf));
     const waiting = blocked.objects.filter((one) => one.awaitsTls && keys.has(keyOf(one)));
@@ -467,6 +466,11 @@ export class KnownSource extends SourceResources {
     return guarded.set === this.set ? guarded.heldObjects : [];
   }
 
+  get #sendsTls(): boolean {
+    return [...this.set.collections.get(RULE) ?? [], ...this.blocked.rules]
+      .some((rule) => referencesOfResource(RULE, rule).encrypts);
+  }
+
   /** A member of a site is served and judged as its site. */
   get #servedAs(): string {
     return this.site === undefined ? this.name : siteSourceName(this.site);
@@ -479,7 +483,7 @@ export class KnownSource extends SourceResources {
   #updateBlocks(): void {
     const conflicts = this.#conflicts();
     if (conflicts === undefined) return;
-    this.#lostEntries.add(conflicts.lost);
+    if (conflicts.lost.length > 0 && this.#sendsTls) this.#lostEntries.add(conflicts.lost);
     if (this.hasLostEntries) this.#context.hasLost(this);
     this.#record.setNotes(conflicts.notes ?? []);
     this.#record.setBlocked([

@@ -66,6 +66,10 @@ export class PendingRules<Own extends ObjectChange> {
     return Iterator.from(coveringHosts(host)).some((pattern) => this.#awaitedHosts.has(pattern));
   }
 
+  hasForeignRule(host: string): boolean {
+    return this.#rulesCovering(host).some(({ isForeign }) => isForeign);
+  }
+
   /** Returns a call of each port by each group of callers that can see the entry. */
   callsOf(host: string, entry: Exported, ports: readonly number[]): PortCall[] {
     return distinctCallers(entry, this.#rulesCovering(host))

@@ -125,6 +125,8 @@ class PlaintextCalls<Own extends ObjectChange> {
 
   /** A shared host is served under its owner's entry, which may be in another namespace. */
   #joinsEncryptedEntry({ host, caller, port }: PortCall): boolean {
+    // Most hosts have no other owner's rule, and the search for their entries costs far more.
+    if (!this.#rules.hasForeignRule(host)) return false;
     return [...this.#at.objectsFor?.(SERVICE_ENTRY, host) ?? []]
       .filter(({ isForeign }) => isForeign)
       .map(({ name, spec }) => exportedOf(name, policiesOf(spec)))
