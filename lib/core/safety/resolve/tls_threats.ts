@@ -169,8 +169,7 @@ export function explainThreat(threat: TlsThreat, words: RivalWords): BlockCause 
       code: "conflict",
       reason: `${lead}: the service's rule for ${host} has no TLS, and hides the ` +
         `DestinationRule ${words.name}, whose wildcard host has TLS`,
-      remedy: "give the service a `tls` with the settings of that rule, or " +
-        "`tls: { mode: DISABLE }` if plaintext is intended",
+      remedy: "give the service a `tls` with the settings of that rule",
     };
   }
   const callers = other.isSelective ? " in the pods that it selects" : "";
