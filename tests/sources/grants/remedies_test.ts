@@ -27,6 +27,7 @@ const REMEDY_LINES: Readonly<Record<string, number>> = {
   "sources/grants/rights.ts": 12,
   "sources/ingest/source_admission.ts": 1,
   "sources/ingest/tunnelled.ts": 1,
+  "sources/receiver/stream/ungranted_rules.ts": 1,
   // These print no command: they complete one, replace it, or name it without its arguments.
   "app/admin/receiver_commands.ts": 1,
   "app/cli/sites/invited_machine.ts": 3,
@@ -247,6 +248,13 @@ const CASES: readonly Case[] = [
     given: ["--max-endpoints", "1"],
     service: { endpoints: ["192.0.2.77", "192.0.2.78"], timeout: "5s" },
     served: /timeout: 5s/,
+  },
+  {
+    title: "the kind of a rule that encrypts",
+    flags: ["--kind"],
+    given: ["--kind", "ServiceEntry"],
+    service: { tls: { sni: "web.example.org" } },
+    served: HAS_WEB,
   },
 ];
 
