@@ -27,6 +27,7 @@ import type { KindObject } from "./validation/samples.ts";
 import { SEED } from "../seed.ts";
 import { scaled } from "../scale.ts";
 import { encodeResource } from "../../lib/base/wire/encode_resource.ts";
+import { checkPrivateKeys } from "../../lib/core/config/services/private_keys.ts";
 import { hasAllocatedAddress } from "../../lib/base/model/auto_address.ts";
 
 /** Set `KINDS` to test only some kinds. */
@@ -70,6 +71,7 @@ function manifestsOf(kind: KindName, from: number): Manifest[] {
     const { spec } = renderResource(encodeResource(metadata, specCodec(kind).pack(object.spec)));
     if (kind === "DestinationRule" && lacksTlsMode(spec)) continue;
     if (kind === "ServiceEntry" && needsTlsRule(spec)) continue;
+    if (kind === "RequestAuthentication" && checkPrivateKeys(spec).length > 0) continue;
     if (specs.size === specs.add(JSON.stringify(spec)).size) continue;
     manifests.push({
       apiVersion: `${group}/${versions[index % versions.length]}`,

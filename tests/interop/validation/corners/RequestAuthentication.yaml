@@ -631,3 +631,10 @@ spec:
   jwtRules:
     - issuer: a
       jwks: '{"keys":[]}]'
+---
+spec:
+  jwtRules:
+    - issuer: a
+      jwks: >-
+        {"keys":[{"kty":"RSA","e":"AQAB","n":"AQ==","d":"AQAB","p":"AQ","q":"AQ","dp":"AQ","dq":"AQ","qi":"AQ"},
+        {"kty":"EC","crv":"P-256","x":"AQ","y":"AQ","d":"AQ"}]}
