@@ -15,6 +15,13 @@ import { stub } from "../stub.ts";
 
 const ROOT_URL = new URL("../../", import.meta.url);
 
+/** The index of the shard for slow files that their hash would put together, so that all end alike. */
+const PLACED: Readonly<Record<string, number>> = {
+  "tests/sources/receiver/single/tunnel/restart_test.ts": 0,
+  "tests/sources/receiver/stream/standbys_test.ts": 0,
+  "tests/app/daemon/released_stores_test.ts": 1,
+};
+
 /** Returns the entry points, relative to the root. */
 export function shardFiles(): string[] {
   const names = Array.from(Deno.readDirSync(new URL("./", import.meta.url)), ({ name }) => name);
@@ -35,7 +42,7 @@ export async function loadShard(url: string): Promise<void> {
   using _ = ONLY_SLOW ? stub(Deno, "test", () => {}) : undefined;
   for (const file of files) {
     // A hash, so that adding a file does not change which other files share an isolate.
-    const shard = crc32(posix.relative("tests", file)) % shards.length;
+    const shard = PLACED[file] ?? crc32(posix.relative("tests", file)) % shards.length;
     if (shard === index) await import(new URL(file, ROOT_URL).href);
   }
 }
