@@ -31,6 +31,8 @@ function randomService(
     ports: (own.length === 0 ? [ports[0]!] : own).map((port) =>
       `${port}:${9000 + below(random, 2)}/${PROTOCOLS[below(random, PROTOCOLS.length)]}`
     ),
+    // An HTTP port may get the same backend port as a TLS port, which is otherwise refused.
+    tls: false,
     // Use distinct addresses, because validation already reports duplicates.
     addresses: below(random, 3) === 0 ? [`10.0.${index}.1`] : [],
   };
