@@ -44,6 +44,7 @@ const LONG = [
   "network",
   "recipes",
   "dubbo",
+  "tunnel",
   "kubernetes_mesh",
   "backends",
   "merge",
