@@ -85,6 +85,11 @@ export function admitsCallers(policy: Policy): boolean {
   return action === "ALLOW" && rules.length > 0;
 }
 
+/** Whether a policy neither admits nor denies a caller by a rule, as a closed one does. */
+export function isClosed(policy: Policy): boolean {
+  return !mayDeny(policy) && !admitsCallers(policy);
+}
+
 function specOf({ resource }: Policy): Partial<PolicySpec> {
   return decodeObject(AUTHORIZATION_POLICY, resource).spec;
 }

@@ -4,6 +4,7 @@
  */
 import { type BlockedObject, keyOf } from "../../base/model/blocks.ts";
 import type { Resource } from "../../base/model/resource.ts";
+import { isClosed } from "../../core/safety/closed_policies.ts";
 import type { ResourceChange } from "../../core/safety/resolve/resolve_set.ts";
 import type { Collections } from "../../core/snapshot/collection.ts";
 import { hostsOfEntry } from "../../core/snapshot/entry_hosts.ts";
@@ -90,8 +91,12 @@ function compare(
 ): Comparison | undefined {
   const { stored, sent, conflicts: { complete, predict } } = submission;
   const { kind, name, refused } = change;
-  const before = isLost ? undefined : stored.get(kind)?.get(name);
+  const own = stored.get(kind)?.get(name);
   const after = resourceOf(change);
+  // A closed policy may yet take over, so its removal waits like that of a served one.
+  const removesClosed = own !== undefined && after === undefined &&
+    isClosed({ kind, name, resource: own });
+  const before = isLost && !removesClosed ? undefined : own;
   if (refused === undefined && before?.version === after?.version) return undefined;
 
   const desired = after && complete(kind, after);

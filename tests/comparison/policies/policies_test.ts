@@ -107,6 +107,13 @@ const CASES = {
     disconnect("b"),
     save("a", barred("kiosks")),
   ], ["shop/barred of a for pos: kiosks", "shop/callers of b for pos: closed"]],
+  "a copy stays closed while its removal waits for an invalid DENY policy": [[
+    save("a", callers("kiosks")),
+    save("b", callers("kiosks")),
+    save("b", { "shop/barred-b": { from: ["guests"], app: "pos", isInvalid: true } }),
+    RESTART,
+    save("a"),
+  ], ["shop/callers of b for pos: closed"]],
   "the owner of identical policies stays over a restart": [[
     save("a", callers("tills")),
     save("b", callers("tills")),

@@ -8,10 +8,12 @@ import { type BlockCause, keyOf, type ObjectName } from "../../../base/model/blo
 import {
   closedCause,
   findDenials,
+  isClosed,
   mayDeny,
   type Policy,
 } from "../../../core/safety/closed_policies.ts";
-import { Dependences, isPolicy } from "../../../core/safety/dependence.ts";
+import { Dependences, isPolicy, type ObjectChange } from "../../../core/safety/dependence.ts";
+import { referencesOfResource } from "../../../core/safety/references.ts";
 import { blockCauseOf } from "../../sink/findings.ts";
 import { isLost } from "../../sink/judge/lost_hosts.ts";
 import { type ClusterChange, withReferences } from "../../sink/live/cluster_change.ts";
@@ -37,6 +39,8 @@ type Policies = ReadonlyMap<string, Policy>;
 interface PolicyChange extends ClusterChange {
   readonly cause?: BlockCause | undefined;
 }
+
+type BlockableChange = ObjectChange & Pick<PolicyChange, "cause">;
 
 /** `recorded` are the policies in the site's Lease. */
 export function withWaitingPolicies(
@@ -133,7 +137,7 @@ function findValidPolicies(plan: ClusterPlan, input: ShapeInput, earlier: Polici
 
 /**
  * Returns the cause of each blocked change of a policy, by key. A copy of another site's policy is
- * in force, so its removal waits like that of the site's own.
+ * in force, and a closed policy may yet take over, so their removals wait like that of the site's own.
  */
 function findBlocks(
   { writes, refused, orphans }: ClusterPlan,
@@ -142,11 +146,13 @@ function findBlocks(
   valid: Policies,
 ): Map<string, BlockCause> {
   const unserved = new Set(unservedAmong([...earlier.values()], objects));
-  const removedCopies = earlier.values()
-    .filter((one) => !unserved.has(one) && !invalid?.has(keyOf(one)))
+  const removals = earlier.values()
+    .filter((one) => (!unserved.has(one) || isClosed(one)) && !invalid?.has(keyOf(one)))
     .filter(({ kind, name }) => desired.has(kind) && !desired.get(kind)!.get(name))
-    .map((one) => presentObject(one, objects)!)
-    .filter((live) => live.owner !== ownerLabel(owner));
+    .filter((one) => presentObject(one, objects)?.owner !== ownerLabel(owner))
+    .map(({ kind, name, resource }): BlockableChange => {
+      return { kind, name, before: referencesOfResource(kind, resource), after: undefined };
+    });
   const edits = writes.filter((one) => isPolicy(one) && !valid.has(keyOf(one))).map((write) => {
     const problem = problemOf(writeStep(write, false));
     return { ...write, cause: problem && blockCauseOf(problem) };
@@ -154,9 +160,10 @@ function findBlocks(
   const changes: PolicyChange[] = [
     ...edits,
     ...refused.filter(isPolicy).map((one) => ({ ...one, cause: one.cause ?? UNCONFIRMED })),
-    ...[...orphans.filter(isPolicy), ...removedCopies].map((live) => ({ ...nameOf(live), live })),
+    ...orphans.filter(isPolicy).map((live) => ({ ...nameOf(live), live })),
   ];
-  const blocked = new Dependences(changes.map(withReferences)).block(({ cause }) => cause);
+  const all: BlockableChange[] = [...changes.map(withReferences), ...removals];
+  const blocked = new Dependences(all).block(({ cause }) => cause);
   return new Map(Array.from(blocked, ([change, cause]) => [keyOf(change), cause]));
 }
 
