@@ -10,6 +10,8 @@ export interface Grants {
   readonly confined?: boolean;
   /** Set if a site record has these grants, which `receive.from` then cannot change. */
   readonly isInvited?: true;
+  /** Set for a revoked site. Its objects stay, but none of its `ALLOW` policies takes over. */
+  readonly isRevoked?: true;
   /** Patterns of hosts. */
   readonly hosts?: readonly string[];
   /** Patterns that the source once had in `hosts`. */

@@ -42,7 +42,7 @@ import type { DryRun } from "../../base/model/dry_run.ts";
 import type { Finding } from "../../base/model/finding.ts";
 import { parseLabel, relationOfLabels } from "../../core/server/session/duplicate_streams.ts";
 import { AbsentPolicies } from "./absent_policies.ts";
-import { isWithdrawn } from "./withdrawn.ts";
+import { mayTakeOver } from "./withdrawn.ts";
 import { SharedHosts } from "./shared_hosts.ts";
 import { RULES } from "../sink/findings.ts";
 import type { ReplicaTunnels, TunnelsOptions } from "./tunnel/tunnels.ts";
@@ -157,7 +157,7 @@ class Replica implements ConnectedReplica, AsyncDisposable {
     this.#context = {
       ...parts,
       settings: sink.settings,
-      mayHave: (owner, object) => !isWithdrawn(object, attachment.grantsOf(owner)),
+      mayHave: (owner, object) => mayTakeOver(object, attachment.grantsOf(owner)),
       tunnels: () => this.#tunnels,
       onProblems: () => this.#report(),
     };

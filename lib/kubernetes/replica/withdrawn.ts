@@ -6,7 +6,8 @@
 import { matchesAny } from "../../base/util/pattern.ts";
 import type { ObjectName } from "../../base/model/blocks.ts";
 import { KINDS, MCP_RESOURCE_TYPE_URL } from "../../base/model/kind.ts";
-import { namespaceOf } from "../../base/model/resource.ts";
+import { namespaceOf, type Resource } from "../../base/model/resource.ts";
+import { admitsCallers } from "../../core/safety/closed_policies.ts";
 import { Collection, type Collections } from "../../core/snapshot/collection.ts";
 import type { SourceGrants } from "../../sources/grants/rights.ts";
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
@@ -18,6 +19,15 @@ export function isWithdrawn({ kind, name }: ObjectName, grants: SourceGrants | u
   const { namespaces = [], kinds } = grants ?? {};
   if (kinds?.includes(kind) === false) return true;
   return namespaces.length > 0 && !matchesAny(namespaces, namespaceOf(name));
+}
+
+/** Whether a site's security policy may take over a name. `resource` is absent if it is not known. */
+export function mayTakeOver(
+  { kind, name, resource }: ObjectName & { readonly resource?: Resource | undefined },
+  grants: SourceGrants | undefined,
+): boolean {
+  if (isWithdrawn({ kind, name }, grants)) return false;
+  return !grants?.isRevoked || (resource !== undefined && !admitsCallers({ kind, name, resource }));
 }
 
 /** A generated WorkloadEntry needs only the grants of its entry. */

@@ -194,8 +194,12 @@ function storedForm(record: SiteRecord): object {
 export const DAMAGED_HINT = "restore it from a backup, or revoke the site and invite it again";
 
 /** Returns the entry of `receive.from` that a record stands for, once its site has joined. */
-export function ruleOf({ source, grants }: SiteRecord): SourceRule | undefined {
-  return grants && { source, ...grants, confined: true, isInvited: true } as SourceRule;
+export function ruleOf(record: SiteRecord): SourceRule | undefined {
+  const { source, grants, revoked } = record;
+  if (grants === undefined) return undefined;
+  const rule = { source, ...grants, confined: true, isInvited: true } as SourceRule;
+  const hasKey = MACHINES.some((machine) => slotOf(record, machine).credential !== undefined);
+  return revoked && !hasKey ? { ...rule, isRevoked: true } : rule;
 }
 
 /** Returns the machine that has this key. No key is in both slots. */

@@ -5,6 +5,8 @@
  * connection, and expires a source that stays away. The base class guards, publishes and saves the
  * set. Here a _site_ is an HA pair, and its _members_ are its edges.
  */
+import type { Resource } from "../../base/model/resource.ts";
+import { admitsCallers } from "../../core/safety/closed_policies.ts";
 import type { Surroundings } from "../../core/safety/resolve/resolve_set.ts";
 import type { AcceptedPush, RejectedPush, SourceSet, StoredSource } from "./received.ts";
 import { ActiveStream } from "./active_stream.ts";
@@ -15,7 +17,7 @@ import type {
   TakeResult,
 } from "./source_connection.ts";
 import { Expiry } from "./expiry.ts";
-import { countByKind, limitTo, withoutObjects } from "./limit_set.ts";
+import { countByKind, limitTo, without, withoutObjects } from "./limit_set.ts";
 import { LostEntries } from "./lost_entries.ts";
 import type { SourceStatus } from "./source_events.ts";
 import { isSite, siteSourceName, type SourcePolicy } from "./source_rules.ts";
@@ -206,6 +208,17 @@ export class KnownSource extends SourceResources {
     // Other grants come from a file, which may have been cut off.
     if (grants.isInvited) this.withdraw(limitTo(this.accepted, namespaces, kinds));
     this.limit(limitTo(this.set, namespaces, kinds));
+    if (grants.isRevoked) this.#dropWaitingAllowances();
+  }
+
+  /** Nobody vouches for a revoked site's `ALLOW` policies, so those that wait for a name go. */
+  #dropWaitingAllowances(): void {
+    const conflicts = this.#conflicts();
+    const waits = (kind: string, resource: Resource): boolean =>
+      admitsCallers({ kind, name: resource.name, resource }) &&
+      conflicts?.hasOtherOwner?.(kind, resource.name) === true;
+    this.withdraw(without(this.accepted, waits));
+    this.limit(without(this.set, waits));
   }
 
   /** Registers a new stream and closes the previous one. */

@@ -14,6 +14,8 @@ import type { SourceTunnels } from "./tunnelled.ts";
 import type { Collections } from "../../core/snapshot/collection.ts";
 
 export interface SourceConflicts extends OtherSources {
+  /** Whether another source's object of that name is served. */
+  readonly hasOtherOwner?: (kind: string, name: string) => boolean;
   /** The objects that wait for a confirmation, or that this instance's cluster does not take. */
   readonly undelivered: readonly BlockedObject[];
   /** The entries that the union alters, or serves although they exceed the grants. */

@@ -208,6 +208,10 @@ export class MergeController implements Disposable {
     return this.#union?.collections.get(kind)?.get(name)?.version === version;
   }
 
+  hasOtherOwner(source: string, kind: string, name: string): boolean {
+    return (this.#union?.owner(kind, name) ?? source) !== source;
+  }
+
   /** See {@link OtherObjects.find}. */
   othersFor(source: string, kind: string, host: string): TrafficObject[] {
     return this.#others?.find(source, kind, host) ?? [];

@@ -5,7 +5,7 @@
  * which an `ALLOW` policy gets the heir's rules, or none. `policy_takeover.ts` does the rest. No
  * I/O.
  */
-import { keyOf } from "../../../base/model/blocks.ts";
+import { keyOf, type ObjectName } from "../../../base/model/blocks.ts";
 import { canonicalJson } from "../../../base/util/canonical_json.ts";
 import { renderResource } from "../../../core/convert/render.ts";
 import { admitsCallers, findDenials, type Policy } from "../../../core/safety/closed_policies.ts";
@@ -21,8 +21,8 @@ import type { Outlook } from "./rule_rights.ts";
 
 export interface PolicyHeirInput extends Pick<Outlook, "objects" | "updates"> {
   readonly sites: OtherSites;
-  /** Whether a site's present grants cover a policy. Default: true. */
-  readonly mayHave?: (site: SiteName, policy: LiveObject) => boolean;
+  /** Whether a site's policy may take over, given the site's present grants. Default: true. */
+  readonly mayHave?: (site: SiteName, policy: ObjectName) => boolean;
   /** Whether the write that passes a policy may give it the heir's rules. Default: false. */
   readonly mayOpen?: (policy: LiveObject) => boolean;
 }
@@ -34,7 +34,7 @@ export function handOverPolicy(live: LiveObject, input: PolicyHeirInput): Depart
   const versionAt = (site: SiteName) => policiesOf(site).find((one) => keyOf(one) === keyOf(live));
   const identical = new Set(sites.sitesOffering(markOfLive(live, objects)));
   const candidates = [...identical, ...sites.sitesOffering(waitMark(keyOf(live)))]
-    .filter((site) => ownerLabel(site) !== live.owner && mayHave(site, live))
+    .filter((site) => ownerLabel(site) !== live.owner && mayHave(site, versionAt(site) ?? live))
     .sort((a, b) => compareSites(a, b, sites));
   // A policy that its owner has just closed (see below) still has the version of its copies.
   const hasCopy = (site: SiteName): boolean => {

@@ -57,6 +57,7 @@ export class UnionConflicts {
       lost: Array.from(merge.hidden(source), conflictBlock),
       othersFor: (kind, host) => merge.othersFor(source, kind, host),
       isServed: (kind, resource) => merge.isServed(source, kind, resource),
+      hasOtherOwner: (kind, name) => merge.hasOtherOwner(source, kind, name),
       joinedHosts: (entry) => merge.joinedHosts(source, entry),
       membersNeedTls: (host, port) =>
         merge.memberRulesOf(source, host).entries().some(([site, stored]) =>
