@@ -26,9 +26,10 @@ const REQUEST = grpcFrame(field(2, SERVICE_ENTRIES));
 const TYPE_URL = "networking.istio.io/v1alpha3/ServiceEntry";
 const RESOURCE = "type.googleapis.com/istio.mcp.v1alpha1.Resource";
 let nonces = 0;
+const nextNonce = () => `n${++nonces}`;
 
 /** A DiscoveryResponse; of the versions differ, whatever else is the same. */
-function response({ name = "hostile/pulled", type = TYPE_URL, nonce = `n${++nonces}` } = {}) {
+function response({ name = "hostile/pulled", type = TYPE_URL, nonce = nextNonce() } = {}) {
   const entry = serviceEntry("pulled.hostile.example.com", "192.0.2.9", `r${random.below(1e9)}`);
   const any = Buffer.concat([field(1, RESOURCE), field(2, resource(name, entry))]);
   return grpcFrame(Buffer.concat([

@@ -4,7 +4,7 @@
 export const OLDEST_DENO = "2.8.3";
 
 /** The version in `.deno-version`. */
-export const TESTED_DENO = "2.9.6";
+export const TESTED_DENO = "2.9.11";
 
 /** Returns an error message if Pinnace cannot run on this Deno version. */
 export function runtimeProblem(version: string): string | undefined {

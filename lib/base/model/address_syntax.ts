@@ -110,7 +110,7 @@ function explainIp(address: string): AddressMistake | undefined {
 }
 
 function explainName(address: string): AddressMistake {
-  const [character] = /[^-.a-z\d]/iu.exec(address) ?? [];
+  const [character] = /[^a-z\d.-]/iu.exec(address) ?? [];
   if (character !== undefined) {
     const isAscii = /[!-~]/.test(character);
     const code = character.codePointAt(0)!.toString(16).toUpperCase().padStart(4, "0");

@@ -99,7 +99,7 @@ export function suggestLabel(text: string): string | undefined {
 
 /** Returns the closest valid label value for use in a hint, or undefined if there is none. */
 export function suggestLabelValue(text: string): string | undefined {
-  const value = truncateInput(text).replace(/[^-A-Za-z0-9_.]+/g, "-").slice(0, MAX_LABEL_LENGTH)
+  const value = truncateInput(text).replace(/[^A-Za-z0-9_.-]+/g, "-").slice(0, MAX_LABEL_LENGTH)
     .replace(/^[^A-Za-z0-9]+/, "").replace(/[^A-Za-z0-9]+$/, "");
   return value !== "" && isLabelValue(value) ? value : undefined;
 }

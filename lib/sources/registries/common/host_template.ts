@@ -57,7 +57,7 @@ export function templateProblem(
 
 /** Lower-cases an ASCII name, and replaces or drops the characters that a host cannot have. */
 export function toHostText(name: string): string {
-  return name.replace(/[^-.A-Za-z0-9]/g, "-").toLowerCase().split(".")
+  return name.replace(/[^A-Za-z0-9.-]/g, "-").toLowerCase().split(".")
     .map((label) => label.replace(/^-+/, "").replace(/(?<!-)-+$/, ""))
     .filter((label) => label !== "").join(".");
 }
