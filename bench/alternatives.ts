@@ -107,11 +107,15 @@ async function istiod(context: BenchContext, load: Load): Promise<Server> {
   await using starting = new AsyncDisposableStack();
   const feed = starting.use(await PinnaceServer.start(context, load));
   const { xds, process } = starting.use(
-    await Istiod.start(feed.address, {}, {
-      ENABLE_XDS_API_GENERATOR_AUTH: "false",
-      PILOT_DEBOUNCE_AFTER: "1ms",
-      PILOT_MAX_REQUESTS_PER_SECOND: "10000",
-    }),
+    await Istiod.start(
+      feed.address,
+      {},
+      {
+        ENABLE_XDS_API_GENERATOR_AUTH: "false",
+        PILOT_DEBOUNCE_AFTER: "1ms",
+        PILOT_MAX_REQUESTS_PER_SECOND: "10000",
+      },
+    ),
   );
   const all = starting.move();
   return {

@@ -109,10 +109,10 @@ function orSingleItem(list: Json, path: string, definitions: Json): Json {
   const item = { $ref: `#/definitions/${name}` };
   return {
     description,
-    anyOf: [{ ...limits, items: item }, {
-      allOf: [item],
-      not: { $ref: "#/definitions/notAnItem" },
-    }],
+    anyOf: [
+      { ...limits, items: item },
+      { allOf: [item], not: { $ref: "#/definitions/notAnItem" } },
+    ],
     default: fallback,
   };
 }

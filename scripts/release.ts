@@ -80,8 +80,10 @@ if (import.meta.main) {
     else if (step === "check-tag") checkTag(argument);
     else if (step === "stage") await stage(argument, DIST);
     else if (step === "finish") await finish(DIST);
-    else {throw new Error(
+    else {
+      throw new Error(
         "usage: deno task release version | check-tag TAG | stage TARGET | finish",
-      );}
+      );
+    }
   });
 }

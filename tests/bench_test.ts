@@ -16,11 +16,14 @@ import { fullTest } from "./scale.ts";
 const read = (path: string) => Deno.readTextFileSync(new URL(path, import.meta.url));
 
 const verdictOf = (file: number) =>
-  checkTarget({ figure: "file", most: 0.5, of: ["istiod", "floor"] }, {
-    [PINNACE]: spreadsOf([{ file: 1 }, { file }, { file: 900 }]),
-    istiod: spreadsOf([{ publish: 400 }]),
-    floor: spreadsOf([{ publish: 100 }]),
-  });
+  checkTarget(
+    { figure: "file", most: 0.5, of: ["istiod", "floor"] },
+    {
+      [PINNACE]: spreadsOf([{ file: 1 }, { file }, { file: 900 }]),
+      istiod: spreadsOf([{ publish: 400 }]),
+      floor: spreadsOf([{ publish: 100 }]),
+    },
+  );
 
 Deno.test("bench: compares the Pinnace median with the best alternative", () => {
   assertEquals(verdictOf(50).best, { rival: "floor", theirs: 100, ratio: 0.5 });

@@ -92,17 +92,21 @@ class CrashRun {
     const program = this.#start();
     const end = new AbortController();
     const acked = Promise.withResolvers<void>();
-    const client = runAdsClient(this.#address, {
-      pushed: (held) => {
-        if (history.seen === undefined) this.#starts.push(performance.now() - startedAt);
-        history.push(held, plan.name);
+    const client = runAdsClient(
+      this.#address,
+      {
+        pushed: (held) => {
+          if (history.seen === undefined) this.#starts.push(performance.now() - startedAt);
+          history.push(held, plan.name);
+        },
+        acked: () => {
+          history.ack();
+          acked.resolve();
+        },
+        failed: (message) => this.#lastError = message,
       },
-      acked: () => {
-        history.ack();
-        acked.resolve();
-      },
-      failed: (message) => this.#lastError = message,
-    }, { signal: end.signal });
+      { signal: end.signal },
+    );
     const writer = this.#keepWriting(acked.promise, plan, end.signal);
     await this.#untilKill(plan, acked.promise, program);
     program.signal("SIGKILL");
@@ -143,9 +147,11 @@ class CrashRun {
         pause(START_WITHIN).then(() => "late" as const),
       ]);
       if (what === "acked") await pause(late);
-      else {this.#history.violations.push(
+      else {
+        this.#history.violations.push(
           `${name}: nothing was served (${this.#lastError}); ${program.describe()}`,
-        );}
+        );
+      }
     }
     if (program.ended !== undefined) {
       this.#history.violations.push(`${name}: exited unexpectedly; ${program.describe()}`);

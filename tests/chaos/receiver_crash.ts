@@ -110,17 +110,25 @@ class ReceiverCrashRun {
     await this.#pinnace.run({ ready: false });
     const end = new AbortController();
     const served = Promise.withResolvers<void>();
-    const client = runAdsClient(this.#pinnace.address, {
-      pushed: (held) => {
-        const isFirst = this.#sources[0]!.seen === undefined;
-        this.#checkServed(held, `${life}${sourcesWait ? " (sources disconnected)" : ""}`, isFirst);
-        if (!isFirst) return;
-        this.#starts.push(performance.now() - startedAt);
-        if (sourcesWait) this.#fromStoreAlone++;
+    const client = runAdsClient(
+      this.#pinnace.address,
+      {
+        pushed: (held) => {
+          const isFirst = this.#sources[0]!.seen === undefined;
+          this.#checkServed(
+            held,
+            `${life}${sourcesWait ? " (sources disconnected)" : ""}`,
+            isFirst,
+          );
+          if (!isFirst) return;
+          this.#starts.push(performance.now() - startedAt);
+          if (sourcesWait) this.#fromStoreAlone++;
+        },
+        acked: () => served.resolve(),
+        failed: (message) => this.#lastError = message,
       },
-      acked: () => served.resolve(),
-      failed: (message) => this.#lastError = message,
-    }, { signal: end.signal });
+      { signal: end.signal },
+    );
     const acks = this.#sources.reduce((sum, source) => sum + source.acks, 0);
     const sources = this.#dialIn(
       life,

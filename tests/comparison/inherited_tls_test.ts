@@ -69,9 +69,10 @@ for (const kind of ["single", "replica"] as const) {
       const { fra, ams, publish } = await twoSites(world);
       await publish(bank("encrypt"));
       await world.publish(ams, [baseOf("ams"), ...bank("encrypt")]);
-      assertEquals([await served(world), [...new Set(await served(world, BANK))]], [[], [
-        "10.1.0.2",
-      ]]);
+      assertEquals(
+        [await served(world), [...new Set(await served(world, BANK))]],
+        [[], ["10.1.0.2"]],
+      );
       assertEquals([blocksOf(fra), blocksOf(ams)], [{}, {}]);
     });
 

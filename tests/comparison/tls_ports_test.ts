@@ -67,11 +67,10 @@ for (const mode of ["separate", "merge"] as const) {
           assertEquals(blocksOf(site), { [ENTRY]: "rejected", [RULE]: ENTRY });
 
           await world.publish(site, service(edited));
-          assertEquals([(await served(world))[0], blocksOf(site), [...plaintext]], [
-            edited,
-            {},
-            [],
-          ]);
+          assertEquals(
+            [(await served(world))[0], blocksOf(site), [...plaintext]],
+            [edited, {}, []],
+          );
         },
       );
     }
@@ -85,10 +84,13 @@ type Site = keyof typeof SITES;
 const EDITS = [[[80], [80, 81]], [[80, 81], [80]], [[80], [81]], [[HTTPS], [HTTPS, 80]]];
 
 /** The site `a` is the owner. */
-const ORDERS: Site[][] = [["a", "b", "c"], ["b", "a", "c"], ["b", "c", "a"], ["a", "b"], [
-  "b",
-  "a",
-]];
+const ORDERS: Site[][] = [
+  ["a", "b", "c"],
+  ["b", "a", "c"],
+  ["b", "c", "a"],
+  ["a", "b"],
+  ["b", "a"],
+];
 
 for (const kind of ["single", "replica"] as const) {
   for (const [before, after] of EDITS) {

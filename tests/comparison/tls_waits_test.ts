@@ -141,10 +141,10 @@ for (const kind of ["single", "replica"] as const) {
   );
 
   fullTest(`${kind}: an entry that displaces another site's does not wait for ever`, async () => {
-    const from = [{ source: "a", namespaces: ["shop", "bank"] }, {
-      source: "b",
-      namespaces: ["bank"],
-    }];
+    const from = [
+      { source: "a", namespaces: ["shop", "bank"] },
+      { source: "b", namespaces: ["bank"] },
+    ];
     await using world = new World(kind, "separate", { from }, memoryCluster(["bank"]));
     await world.receiver.start();
     await world.connect("b", [{ ...entry("10.2.0.1"), name: "bank/pay" }]);
@@ -180,10 +180,13 @@ for (const kind of ["single", "replica"] as const) {
     const plaintext = await watchPlaintext(world);
     const objects = [entry("10.1.0.1"), rule(SIMPLE)];
     const site = await world.connect("a", objects);
-    assertEquals([await served(world), blocksOf(site)], [[], {
-      [RULE]: "rejected",
-      [ENTRY]: RULE,
-    }]);
+    assertEquals(
+      [await served(world), blocksOf(site)],
+      [[], {
+        [RULE]: "rejected",
+        [ENTRY]: RULE,
+      }],
+    );
     assertMatch(site.blocks.get(RULE)!.remedy, /`kinds: \["ServiceEntry", "DestinationRule"\]`/);
 
     const again = await grantFiles(world, ["*.pay.test"], "a", objects);

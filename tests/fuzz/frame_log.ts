@@ -169,10 +169,12 @@ export function expectedOutput(log: Log, at = log.bytes.length): ExpectedOutput 
 
 const { data, headers, priority, rstStream, settings, ping, windowUpdate } = FrameType;
 const ON_STREAMS = new Set<number>([data, headers, priority, rstStream]);
-const LENGTHS = new Map<number, number>([[priority, 5], [rstStream, 4], [ping, 8], [
-  windowUpdate,
-  4,
-]]);
+const LENGTHS = new Map<number, number>([
+  [priority, 5],
+  [rstStream, 4],
+  [ping, 8],
+  [windowUpdate, 4],
+]);
 
 /** Whether the connection has only a few frames, all valid, so that the filter must accept it. */
 export function isOrdinary({ frames, hasPreface, side }: Log): boolean {

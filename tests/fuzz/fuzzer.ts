@@ -75,9 +75,11 @@ export function byCases<Case>(fuzzer: CaseFuzzer<Case>): Fuzzer {
         const checked = await checkOf(fuzzer, one);
         progress?.(number - from + 1);
         if (checked.ok) tally[checked.sort] = (tally[checked.sort] ?? 0) + 1;
-        else {failures.push(
+        else {
+          failures.push(
             await formatFailure(fuzzer, { seed, number, one, error: checked.error }),
-          );}
+          );
+        }
       }
       await fuzzer.end?.();
       return { cases: number - from, tally, failures };

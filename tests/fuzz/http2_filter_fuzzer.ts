@@ -212,10 +212,10 @@ function checkDrain(log: Log, { drain, violation }: Result["end"]): void {
   assertEquals(drain !== undefined, isWhole, "a server's GOAWAY is reported");
   if (drain === undefined || last === undefined) return;
   const view = new DataView(log.bytes.buffer, last.judged);
-  assertEquals([drain.lastStream, drain.code], [
-    view.getUint32(0) & 0x7fff_ffff,
-    view.getUint32(4),
-  ]);
+  assertEquals(
+    [drain.lastStream, drain.code],
+    [view.getUint32(0) & 0x7fff_ffff, view.getUint32(4)],
+  );
 }
 
 class FakeSocket extends Duplex {

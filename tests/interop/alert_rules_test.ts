@@ -96,10 +96,10 @@ const KINDS: Readonly<
 function onReplicas(metric: string, ...values: string[]): Series {
   return Object.fromEntries(values.flatMap((series, index) => {
     const target = `job="mesh",instance="rx-${index}:15014",pod="rx-${index}"`;
-    return [[`pinnace_replica{${target}}`, steady(1)], [
-      `${metric}{${target},source="ams"}`,
-      series,
-    ]];
+    return [
+      [`pinnace_replica{${target}}`, steady(1)],
+      [`${metric}{${target},source="ams"}`, series],
+    ];
   }));
 }
 

@@ -53,13 +53,16 @@ Deno.test("alertmanager: an edge suggests the format, then fires and resolves an
   const alerts = { webhook: origin, format: "alertmanager" };
   await edge.write({ ...failing, alerts });
   const firing = await server.expect("it notifies its receiver", () => receiver.alerts[0]);
-  assertEquals([firing.status, firing.labels], ["firing", {
-    alertname: "PinnaceVerifyFailed",
-    instance: "interop",
-    kind: "verifyFailed",
-    severity: "warning",
-    subject: istiod!,
-  }]);
+  assertEquals(
+    [firing.status, firing.labels],
+    ["firing", {
+      alertname: "PinnaceVerifyFailed",
+      instance: "interop",
+      kind: "verifyFailed",
+      severity: "warning",
+      subject: istiod!,
+    }],
+  );
   assertMatch(firing.annotations.description!, /^cannot verify http/);
   assertEquals((await listed(port)).map(({ labels }) => labels), [firing.labels]);
 

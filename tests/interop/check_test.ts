@@ -205,10 +205,11 @@ interopTest("check: a running edge and its receiver see no change", [], async ()
   assertEquals(own.code, 0, own.stdout + own.stderr);
   // A disconnected member, an unseen member, and the source that the warm-up waits for.
   for (const instance of ["b", "c", "late"]) {
-    await assertCases(folder, { one: [{ address }, /permissions( serving)?$/] }, {
-      instance,
-      services: SERVICES,
-    });
+    await assertCases(
+      folder,
+      { one: [{ address }, /permissions( serving)?$/] },
+      { instance, services: SERVICES },
+    );
   }
   assertEquals(await observe(), before);
 });

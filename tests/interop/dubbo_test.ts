@@ -184,9 +184,18 @@ for (const peer of variantsOf("proxyless Dubbo", DUBBO_PEERS)) {
         services: [],
         listen: [{ address, tls, insecure: true }],
       });
-      await using consumer = Dubbo.launch("Dubbo consumer", "interop.Consumer", {
-        ...{ providedBy: PROVIDER, registry: `xds://${address}`, metadata: String(METADATA_PORT) },
-      }, { peer, env: { CA_ADDR: address } });
+      await using consumer = Dubbo.launch(
+        "Dubbo consumer",
+        "interop.Consumer",
+        {
+          ...{
+            providedBy: PROVIDER,
+            registry: `xds://${address}`,
+            metadata: String(METADATA_PORT),
+          },
+        },
+        { peer, env: { CA_ADDR: address } },
+      );
       await consumer.process.expect("the advice is in its log", () => {
         return consumer.process.text.some((line) => /UNIMPLEMENTED: .*secure=plaintext/.test(line));
       });

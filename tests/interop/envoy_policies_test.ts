@@ -85,24 +85,27 @@ class Flaky implements AsyncDisposable {
 interopTest("envoy policies: faults delay and abort requests", [ENVOY], async () => {
   const port = freePort();
   await using upstream = new HttpUpstream({ name: "a" });
-  await using envoy = await viewedEnvoy(world([service(port, [upstream])], [
-    {
-      match: [{ uri: { prefix: "/abort" } }],
-      fault: { abort: { httpStatus: 418, percentage: { value: 100 } } },
-      route: TO,
-    },
-    {
-      match: [{ uri: { prefix: "/never" } }],
-      fault: { abort: { httpStatus: 418, percentage: { value: 0 } } },
-      route: TO,
-    },
-    {
-      match: [{ uri: { prefix: "/delay" } }],
-      fault: { delay: { fixedDelay: { nanos: 400_000_000 }, percentage: { value: 100 } } },
-      route: TO,
-    },
-    { route: TO },
-  ]));
+  await using envoy = await viewedEnvoy(world(
+    [service(port, [upstream])],
+    [
+      {
+        match: [{ uri: { prefix: "/abort" } }],
+        fault: { abort: { httpStatus: 418, percentage: { value: 100 } } },
+        route: TO,
+      },
+      {
+        match: [{ uri: { prefix: "/never" } }],
+        fault: { abort: { httpStatus: 418, percentage: { value: 0 } } },
+        route: TO,
+      },
+      {
+        match: [{ uri: { prefix: "/delay" } }],
+        fault: { delay: { fixedDelay: { nanos: 400_000_000 }, percentage: { value: 100 } } },
+        route: TO,
+      },
+      { route: TO },
+    ],
+  ));
   const get = (path: string) => ask({ port, host: HOST, path });
   const aborted = await get("/abort");
   assertEquals([aborted.status, aborted.body], [418, "fault filter abort"]);
@@ -141,14 +144,19 @@ interopTest("envoy policies: mirrors requests", [ENVOY], async () => {
   await using upstream = new HttpUpstream({ name: "a" });
   await using shadow = new HttpUpstream({ name: "shadow" });
   const shadowed = service(port, [shadow], { name: "shadow", hosts: ["shadow.example.com"] });
-  await using envoy = await viewedEnvoy(world([service(port, [upstream]), shadowed], [
-    { match: [{ uri: { exact: "/all" } }], mirror: { host: "shadow.example.com" }, route: TO },
-    {
-      match: [{ uri: { exact: "/none" } }],
-      mirrors: [{ destination: { host: "shadow.example.com" }, percentage: { value: 0 } }],
-      route: TO,
-    },
-  ]));
+  await using envoy = await viewedEnvoy(
+    world(
+      [service(port, [upstream]), shadowed],
+      [
+        { match: [{ uri: { exact: "/all" } }], mirror: { host: "shadow.example.com" }, route: TO },
+        {
+          match: [{ uri: { exact: "/none" } }],
+          mirrors: [{ destination: { host: "shadow.example.com" }, percentage: { value: 0 } }],
+          route: TO,
+        },
+      ],
+    ),
+  );
   for (let i = 0; i < 5; i++) {
     for (const path of ["/all", "/none"]) {
       const { body } = await ask({ port, host: HOST, path });
@@ -165,30 +173,33 @@ interopTest("envoy policies: mirrors requests", [ENVOY], async () => {
 interopTest("envoy policies: rewrites headers, paths and hosts", [ENVOY], async () => {
   const port = freePort();
   await using upstream = new HttpUpstream({ name: "a" });
-  await using _envoy = await viewedEnvoy(world([service(port, [upstream])], [
-    {
-      match: [{ uri: { prefix: "/headers" } }],
-      headers: {
-        request: { set: { "x-set": "1", host: "set.example.com" }, remove: ["x-gone"] },
-        response: { set: { "x-seen": "100%%" }, remove: ["x-who"] },
+  await using _envoy = await viewedEnvoy(world(
+    [service(port, [upstream])],
+    [
+      {
+        match: [{ uri: { prefix: "/headers" } }],
+        headers: {
+          request: { set: { "x-set": "1", host: "set.example.com" }, remove: ["x-gone"] },
+          response: { set: { "x-seen": "100%%" }, remove: ["x-who"] },
+        },
+        route: [{
+          destination: { host: HOST },
+          headers: { request: { add: { "x-path": "%REQ(:path)%" } } },
+        }],
       },
-      route: [{
-        destination: { host: HOST },
-        headers: { request: { add: { "x-path": "%REQ(:path)%" } } },
-      }],
-    },
-    {
-      match: [{ uri: { prefix: "/old" } }],
-      rewrite: { uri: "/new", authority: "new.example.com" },
-      route: TO,
-    },
-    {
-      match: [{ uri: { regex: "/v[0-9]/.*" } }],
-      rewrite: { uriRegexRewrite: { match: "^/v([0-9])/(.*)$", rewrite: "/\\2/of/\\1" } },
-      route: TO,
-    },
-    { route: TO },
-  ]));
+      {
+        match: [{ uri: { prefix: "/old" } }],
+        rewrite: { uri: "/new", authority: "new.example.com" },
+        route: TO,
+      },
+      {
+        match: [{ uri: { regex: "/v[0-9]/.*" } }],
+        rewrite: { uriRegexRewrite: { match: "^/v([0-9])/(.*)$", rewrite: "/\\2/of/\\1" } },
+        route: TO,
+      },
+      { route: TO },
+    ],
+  ));
   const get = (path: string, headers = {}) => ask({ port, host: HOST, path, headers });
   const changed = await get("/headers/x", { "x-set": "0", "x-gone": "1" });
   const seen = echoOf(changed.body);
@@ -205,35 +216,38 @@ interopTest("envoy policies: serves redirects and direct responses", [ENVOY], as
   const port = freePort();
   const long = "long ".repeat(4000);
   await using upstream = new HttpUpstream({ name: "a" });
-  await using _envoy = await viewedEnvoy(world([service(port, [upstream])], [
-    {
-      match: [{ uri: { exact: "/moved" } }],
-      redirect: {
-        uri: "/there",
-        authority: "there.example.com",
-        scheme: "https",
-        redirectCode: 308,
+  await using _envoy = await viewedEnvoy(world(
+    [service(port, [upstream])],
+    [
+      {
+        match: [{ uri: { exact: "/moved" } }],
+        redirect: {
+          uri: "/there",
+          authority: "there.example.com",
+          scheme: "https",
+          redirectCode: 308,
+        },
       },
-    },
-    {
-      match: [{ uri: { prefix: "/port" } }],
-      redirect: { prefixRewrite: "/at", derivePort: "FROM_REQUEST_PORT", redirectCode: 302 },
-    },
-    { match: [{ uri: { exact: "/gone" } }], directResponse: { status: 410 } },
-    {
-      match: [{ uri: { exact: "/long" } }],
-      directResponse: { status: 200, body: { string: long } },
-      headers: { response: { set: { "content-type": "text/x-long" } } },
-    },
-  ]));
+      {
+        match: [{ uri: { prefix: "/port" } }],
+        redirect: { prefixRewrite: "/at", derivePort: "FROM_REQUEST_PORT", redirectCode: 302 },
+      },
+      { match: [{ uri: { exact: "/gone" } }], directResponse: { status: 410 } },
+      {
+        match: [{ uri: { exact: "/long" } }],
+        directResponse: { status: 200, body: { string: long } },
+        headers: { response: { set: { "content-type": "text/x-long" } } },
+      },
+    ],
+  ));
   const get = (path: string) => ask({ port, host: HOST, path });
   const moved = await get("/moved");
   assertEquals([moved.status, moved.headers["location"]], [308, "https://there.example.com/there"]);
   const ported = await get("/port/a?b=c");
-  assertEquals([ported.status, ported.headers["location"]], [
-    302,
-    `http://${HOST}:${port}/at/a?b=c`,
-  ]);
+  assertEquals(
+    [ported.status, ported.headers["location"]],
+    [302, `http://${HOST}:${port}/at/a?b=c`],
+  );
   assertEquals((await get("/gone")).status, 410);
   const answered = await get("/long");
   assertEquals([answered.body, answered.headers["content-type"]], [long, "text/x-long"]);
@@ -245,18 +259,22 @@ interopTest("envoy policies: answers preflight requests according to corsPolicy"
 ], async () => {
   const port = freePort();
   await using upstream = new HttpUpstream({ name: "a" });
-  await using _envoy = await viewedEnvoy(world([service(port, [upstream])], [{
-    corsPolicy: {
-      allowOrigins: [{ exact: "https://a.example.com" }, {
-        regex: "https://b[0-9]\\.example\\.com",
-      }],
-      allowMethods: ["GET", "PUT"],
-      allowHeaders: ["x-a"],
-      maxAge: { seconds: 60 },
-      unmatchedPreflights: "IGNORE",
-    },
-    route: TO,
-  }]));
+  await using _envoy = await viewedEnvoy(world(
+    [service(port, [upstream])],
+    [{
+      corsPolicy: {
+        allowOrigins: [
+          { exact: "https://a.example.com" },
+          { regex: "https://b[0-9]\\.example\\.com" },
+        ],
+        allowMethods: ["GET", "PUT"],
+        allowHeaders: ["x-a"],
+        maxAge: { seconds: 60 },
+        unmatchedPreflights: "IGNORE",
+      },
+      route: TO,
+    }],
+  ));
   const preflight = async (origin: string) => {
     const headers = { origin, "access-control-request-method": "PUT" };
     return await ask({ port, host: HOST, method: "OPTIONS", headers });
@@ -280,25 +298,28 @@ interopTest("envoy policies: matches on query, case, scheme and absent headers",
   const port = freePort();
   await using upstream = new HttpUpstream({ name: "a" });
   const answer = (name: string) => ({ directResponse: { status: 200, body: { string: name } } });
-  await using _envoy = await viewedEnvoy(world([service(port, [upstream])], [
-    {
-      match: [{
-        uri: { prefix: "/query" },
-        queryParams: { q: { exact: "a" }, p: { regex: "[0-9]+" } },
-      }],
-      ...answer("query"),
-    },
-    { match: [{ uri: { exact: "/Any" }, ignoreUriCase: true }], ...answer("case") },
-    { match: [{ uri: { prefix: "/tls" }, scheme: { exact: "https" } }], ...answer("https") },
-    {
-      match: [{
-        uri: { prefix: "/lacks" },
-        withoutHeaders: { "x-debug": {}, "x-user": { exact: "anna" } },
-      }],
-      ...answer("lacks"),
-    },
-    { ...answer("rest") },
-  ]));
+  await using _envoy = await viewedEnvoy(world(
+    [service(port, [upstream])],
+    [
+      {
+        match: [{
+          uri: { prefix: "/query" },
+          queryParams: { q: { exact: "a" }, p: { regex: "[0-9]+" } },
+        }],
+        ...answer("query"),
+      },
+      { match: [{ uri: { exact: "/Any" }, ignoreUriCase: true }], ...answer("case") },
+      { match: [{ uri: { prefix: "/tls" }, scheme: { exact: "https" } }], ...answer("https") },
+      {
+        match: [{
+          uri: { prefix: "/lacks" },
+          withoutHeaders: { "x-debug": {}, "x-user": { exact: "anna" } },
+        }],
+        ...answer("lacks"),
+      },
+      { ...answer("rest") },
+    ],
+  ));
   const get = async (path: string, headers = {}) =>
     (await ask({ port, host: HOST, path, headers })).body;
   assertEquals(await get("/query?p=12&q=a"), "query");

@@ -183,13 +183,17 @@ interopTest("examples: wildcard-egress reaches each host by SNI", [ENVOY], async
 
 interopTest("examples: mirroring copies every request", [ENVOY], async () => {
   await using shadow = new HttpUpstream({ name: "shadow", hostname: "127.0.0.62" });
-  await using served = await ServedExample.start("mirroring", { "192.0.2.61": "search" }, {
-    change: (text) =>
-      text.replace(
-        "192.0.2.62, ports: { http: 8080 }",
-        `192.0.2.62, ports: { http: ${shadow.port} }`,
-      ),
-  });
+  await using served = await ServedExample.start(
+    "mirroring",
+    { "192.0.2.61": "search" },
+    {
+      change: (text) =>
+        text.replace(
+          "192.0.2.62, ports: { http: 8080 }",
+          `192.0.2.62, ports: { http: ${shadow.port} }`,
+        ),
+    },
+  );
   const host = "search.shop.example.com";
   assertEquals(await served.shares({ host }, 10), { search: 10 });
   await until("the copies arrive", () => shadow.requests >= 10);

@@ -43,10 +43,10 @@ Deno.test("file mounts: a single-file mount is reported, and a folder mount is n
   });
 
   await t.step("a mounted folder and a symlink to another device are fine", async () => {
-    assertEquals([await warnings("image/folder/host.yaml"), await warnings("image/link.yaml")], [
-      0,
-      0,
-    ]);
+    assertEquals(
+      [await warnings("image/folder/host.yaml"), await warnings("image/link.yaml")],
+      [0, 0],
+    );
   });
 
   await t.step("validate does not warn", async () => {

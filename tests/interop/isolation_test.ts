@@ -74,9 +74,9 @@ async function editWithoutCanary(s) {
 interopTest("isolation", [...KUBE_PEERS, "istiod"], (t) =>
   runScenarios(t, {
     ...Object.fromEntries(
-      variantsOf("isolation", ROUTE_NAMES).map((name) => [`through ${name}`, (s) =>
-        runRoute(s, name)]
-      ),
+      variantsOf("isolation", ROUTE_NAMES).map((
+        name,
+      ) => [`through ${name}`, (s) => runRoute(s, name)]),
     ),
     "nothing is pushed back to where it was pulled from": pushAndPull,
     "a failover to a member with a refused rename keeps the service": failoverToTypo,

@@ -161,10 +161,10 @@ async function holds(istiod: Istiod, manifests: readonly Manifest[]): Promise<vo
     undoAdaptation(object, manifest);
     dropAddedAddress(object, manifest);
     const { labels = {}, annotations = {} } = object.metadata;
-    assertEquals({ labels, annotations }, {
-      labels: manifest.metadata.labels,
-      annotations: manifest.metadata.annotations,
-    });
+    assertEquals(
+      { labels, annotations },
+      { labels: manifest.metadata.labels, annotations: manifest.metadata.annotations },
+    );
     return { kind: manifest.kind, written: manifest.spec, held: object.spec };
   });
   const unlike = (await askIstio(questions)).flatMap((verdict, index) =>

@@ -115,11 +115,10 @@ async function holdsAll(sink: Sink): Promise<void> {
       () => sink.changes(collection).find(({ resources }) => resources.length > 0),
     );
     const [one, ...others] = change.resources;
-    assertEquals([one!.name, one!.typeUrl, others.length], [
-      NAMES.get(kind),
-      `type.googleapis.com/${message}`,
-      0,
-    ]);
+    assertEquals(
+      [one!.name, one!.typeUrl, others.length],
+      [NAMES.get(kind), `type.googleapis.com/${message}`, 0],
+    );
     arrived.push({ kind, held: one!.body });
   }
   await assertContent(arrived, NEWER_FIELDS);

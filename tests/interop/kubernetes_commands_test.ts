@@ -152,10 +152,10 @@ async function singleOwner(t: Deno.TestContext, kube: Kube): Promise<void> {
 
   await t.step("remove deletes only with --yes, and only what Pinnace wrote", async () => {
     const listed = await pinnace("cluster", "list", "--config", configOf(edge), "--sink", "prod");
-    assertEquals([listed.stdout, listed.stderr], [
-      "OWNER    OBJECTS\ninterop  ServiceEntry 2\n",
-      "",
-    ]);
+    assertEquals(
+      [listed.stdout, listed.stderr],
+      ["OWNER    OBJECTS\ninterop  ServiceEntry 2\n", ""],
+    );
     const remove = ["cluster", "remove", "interop"];
     assertMatch((await pinnace(...remove, ...admin)).stdout, /nothing was deleted; add --yes/);
     await fails(1, /no permission to list any Istio kind/, ...remove, ...reader);

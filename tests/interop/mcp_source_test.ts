@@ -50,12 +50,15 @@ interopTest(
     assertEquals(orders.body, ORDERS_SPEC_15);
     assertMatch(orders.version, /^[0-9a-f]{16}$/);
     const { name, version, createTime, labels } = orders.metadata;
-    assertEquals({ name, version, createTime, labels }, {
-      name: "shop/orders",
-      version: orders.version,
-      createTime: "2020-01-01T00:00:00Z",
-      labels: { team: "shop" },
-    });
+    assertEquals(
+      { name, version, createTime, labels },
+      {
+        name: "shop/orders",
+        version: orders.version,
+        createTime: "2020-01-01T00:00:00Z",
+        labels: { team: "shop" },
+      },
+    );
   },
 );
 

@@ -87,9 +87,11 @@ interopTest("pull: Nacos's names reach istiod over two hops and a restart", PEER
 /** Starts the chain `upstream` → istiod → a pulling Pinnace → Istio's MCP sink. */
 async function pulledThrough(upstream: Pinnace) {
   // By default, istiod serves its config only to another istiod with a mesh certificate.
-  const istiod = await Istiod.start(upstream.address, {}, {
-    ENABLE_XDS_API_GENERATOR_AUTH: "false",
-  });
+  const istiod = await Istiod.start(
+    upstream.address,
+    {},
+    { ENABLE_XDS_API_GENERATOR_AUTH: "false" },
+  );
   const downstream = await Pinnace.start(puller(istiod.xds));
   const held = Sink.dialling(downstream.address);
   return {

@@ -45,9 +45,10 @@ interopTest(
         proxy: `http://edge:${password}@127.0.0.1:${proxy.port}`,
         ...(secure ? { tls: { ca: folder.at("ca.crt") } } : {}),
       });
-      await using pinnace = await Pinnace.start({ services: ONE, sinks: [target("${WRONG}")] }, {
-        env: { WRONG: "wrong", RIGHT: "secret" },
-      });
+      await using pinnace = await Pinnace.start(
+        { services: ONE, sinks: [target("${WRONG}")] },
+        { env: { WRONG: "wrong", RIGHT: "secret" } },
+      );
       const reason = await pinnace.process.expect(
         "the link has an error",
         () => lastError(pinnace),

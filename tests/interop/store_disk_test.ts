@@ -59,7 +59,7 @@ Deno.test("store disk: keeps serving, alerts and recovers when the disk fails", 
       `the peer has ${address}`,
       () =>
         [...peer.held.values()].filter((held) => JSON.stringify(held).includes(address)).length ===
-          20,
+        20,
     );
   const alerts = async () =>
     (await pinnace.status()).alerts.map(({ kind }: { kind: string }) => kind) as string[];

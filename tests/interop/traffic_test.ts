@@ -226,10 +226,10 @@ interopTest(
     );
     await pinnace.write({ services: [{ ...written, endpoints }] });
     await istiod.process.expect("the draining endpoint is removed", async () => {
-      assertEquals(await prioritiesOf(istiod, subset("")), [["10.0.0.2"], [
-        "10.0.0.3",
-        "10.0.0.5",
-      ]]);
+      assertEquals(await prioritiesOf(istiod, subset("")), [
+        ["10.0.0.2"],
+        ["10.0.0.3", "10.0.0.5"],
+      ]);
       return true;
     });
   },

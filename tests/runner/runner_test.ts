@@ -9,16 +9,17 @@ import { runJobs } from "./jobs.ts";
 import { durationsByFile } from "./report.ts";
 
 Deno.test("runner: a file's time is that of its tests, without counting steps twice", () => {
-  const xml = [["a", "x.ts", 2], ["a &gt; step", "x.ts", 1], ["1 &gt; 0", "x.ts", 4], [
-    "b",
-    "y.ts",
-    8,
-  ]]
+  const xml = [
+    ["a", "x.ts", 2],
+    ["a &gt; step", "x.ts", 1],
+    ["1 &gt; 0", "x.ts", 4],
+    ["b", "y.ts", 8],
+  ]
     .map(([name, file, time]) => `<testcase name="${name}" classname="${file}" time="${time}">`);
-  assertEquals(durationsByFile(xml.join("\n")), [{ name: "x.ts", seconds: 6 }, {
-    name: "y.ts",
-    seconds: 8,
-  }]);
+  assertEquals(durationsByFile(xml.join("\n")), [
+    { name: "x.ts", seconds: 6 },
+    { name: "y.ts", seconds: 8 },
+  ]);
 });
 
 Deno.test("runner: a task that is not admitted holds up the later ones, and sees the earlier", async () => {

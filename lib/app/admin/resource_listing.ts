@@ -55,22 +55,25 @@ export class ResourceListings {
       ended = true;
       clearTimeout(timer);
     };
-    return new ReadableStream({
-      start: (controller) => {
-        timer = setTimeout(() => {
+    return new ReadableStream(
+      {
+        start: (controller) => {
+          timer = setTimeout(() => {
+            end();
+            controller.error(new Error("timed out waiting for the client to read the listing"));
+          }, this.#timeout);
+        },
+        pull: async (controller) => {
+          const chunk = await nextChunk(chunks);
+          if (ended) return;
+          if (chunk.done !== true) return controller.enqueue(chunk.value);
           end();
-          controller.error(new Error("timed out waiting for the client to read the listing"));
-        }, this.#timeout);
+          controller.close();
+        },
+        cancel: end,
       },
-      pull: async (controller) => {
-        const chunk = await nextChunk(chunks);
-        if (ended) return;
-        if (chunk.done !== true) return controller.enqueue(chunk.value);
-        end();
-        controller.close();
-      },
-      cancel: end,
-    }, { highWaterMark: 1 });
+      { highWaterMark: 1 },
+    );
   }
 }
 

@@ -281,18 +281,19 @@ export class AdminService implements AsyncDisposable {
   /** Returns the server certificates of all ports and the outbound client certificates. */
   certificates(): StatusCertificate[] {
     const { listen, receive } = this.#sources.ports();
-    const certificatesOf = (use: string) =>
-    (
-      { configured, tls, waitingReason }: ListenerStatus,
-    ): StatusCertificate[] => {
-      if (waitingReason !== undefined) {
-        return [{ use: `${use} ${configured}`, problem: waitingReason }];
-      }
-      if (tls === undefined) return [];
-      const { subject, notAfter, problem } = tls;
-      const problemField = problem === undefined ? {} : { problem: problem.message };
-      return [{ use: `${use} ${configured}`, subject, notAfter, ...problemField }];
-    };
+    const certificatesOf =
+      (use: string) =>
+      (
+        { configured, tls, waitingReason }: ListenerStatus,
+      ): StatusCertificate[] => {
+        if (waitingReason !== undefined) {
+          return [{ use: `${use} ${configured}`, problem: waitingReason }];
+        }
+        if (tls === undefined) return [];
+        const { subject, notAfter, problem } = tls;
+        const problemField = problem === undefined ? {} : { problem: problem.message };
+        return [{ use: `${use} ${configured}`, subject, notAfter, ...problemField }];
+      };
     return [
       ...listen.flatMap(certificatesOf("listen")),
       ...receive.flatMap(certificatesOf("receive")),

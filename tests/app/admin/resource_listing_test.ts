@@ -43,10 +43,10 @@ Deno.test("resource listing: streams a header, every resource with its bytes, an
     ["Gateway", "a/one", undefined],
   ]);
   const some = await read(listings.open({ snapshot, instance: "edge", kind: "Gateway" }));
-  assertEquals([some.length, some[0]], [
-    3,
-    { snapshot: snapshot.id, instance: "edge", resources: 1 },
-  ]);
+  assertEquals(
+    [some.length, some[0]],
+    [3, { snapshot: snapshot.id, instance: "edge", resources: 1 }],
+  );
 });
 
 Deno.test("resource listing: sends small chunks and yields between them", async () => {

@@ -67,11 +67,10 @@ Deno.test("status: reports each source's state, resources and last rejection", (
   const [edge, hub] = status().sources;
   assertEquals(edge!.resources, { ServiceEntry: 3 });
   assertEquals(edge!.refused?.message, "shop/a: no host");
-  assertEquals([hub!.state, hub!.lastError, hub!.lastPushAt], [
-    "waiting",
-    "connection refused",
-    undefined,
-  ]);
+  assertEquals(
+    [hub!.state, hub!.lastError, hub!.lastPushAt],
+    ["waiting", "connection refused", undefined],
+  );
 });
 
 Deno.test("status: includes only the newest events", () => {

@@ -77,8 +77,14 @@ export function statusSources(): StatusSources {
       openedAt: NOW - 100,
       bytesSent: 10,
       oldestUnacked: NOW - 70,
-      subscriptions:
-        () => [{ type: "t", pending: true, acks: 0, nacks: 1, parked: 1, lastNack: "no" }],
+      subscriptions: () => [{
+        type: "t",
+        pending: true,
+        acks: 0,
+        nacks: 1,
+        parked: 1,
+        lastNack: "no",
+      }],
     }],
     sinks: [{
       name: "mesh-a",

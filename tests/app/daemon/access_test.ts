@@ -188,10 +188,10 @@ async function writing(daemon: SecuredDaemon): Promise<void> {
   const dial = (token: string) =>
     new RawSource(daemon.receive, { authorization: `Bearer ${token}` });
   for (
-    const [token, code] of [[JWTS.expired, UNAUTHENTICATED], [
-      JWTS.team,
-      PERMISSION_DENIED,
-    ]] as const
+    const [token, code] of [
+      [JWTS.expired, UNAUTHENTICATED],
+      [JWTS.team, PERMISSION_DENIED],
+    ] as const
   ) {
     await using refused = dial(token);
     assertEquals((await refused.call.ended()).code, code);

@@ -68,8 +68,7 @@ fullTest(
   "health: a new endpoint is not served before it passes, and `status --wait` waits for it",
   async () => {
     const [first, second, third] = [freePort(), freePort(), freePort()];
-    const config = (ports: readonly number[], check = "") =>
-      `services:
+    const config = (ports: readonly number[], check = "") => `services:
   - name: a
     ports: [80]
     endpoints: [${ports.map((port) => `"127.0.0.1:${port}"`)}]

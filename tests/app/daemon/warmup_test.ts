@@ -101,8 +101,7 @@ fullTest("warm-up: waits for pulls, alerts on a timeout and accepts empty source
   const [port] = freePorts(1) as [number];
   await using server = await Running.prepare(launch);
   await server.write(`instance: server\n${services()}`);
-  const config = (warmup: string) =>
-    `instance: receiver
+  const config = (warmup: string) => `instance: receiver
 receive: { address: "127.0.0.1:${port}", expect: [late], warmup: ${warmup} }
 include: ["xds://${server.address}"]
 `;

@@ -112,8 +112,7 @@ Deno.test("proxied targets: checks and ping follow a manifest that is added whil
   });
   await once(backend.listen(0, "127.0.0.1"), "listening");
   const { port } = backend.address() as net.AddressInfo;
-  const services = (web: number) =>
-    `services:
+  const services = (web: number) => `services:
   - name: web
     hosts: [web.corp.test]
     ports: ["${web}:${port}/HTTP"]

@@ -21,10 +21,12 @@ Deno.test("proxy header: has both ends, in either version and family", () => {
 
 Deno.test("proxy header: comes before the request and before the TLS handshake", async () => {
   for (
-    const [check, next] of [["http: /", "GET / "], ["grpc: true", "PRI "], [
-      "tcp: true, tls: true",
-      "\x16\x03",
-    ], ["tcp: true", "$"]]
+    const [check, next] of [
+      ["http: /", "GET / "],
+      ["grpc: true", "PRI "],
+      ["tcp: true, tls: true", "\x16\x03"],
+      ["tcp: true", "$"],
+    ]
   ) {
     const heard = Promise.withResolvers<string>();
     const server = net.createServer((socket) => {

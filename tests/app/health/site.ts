@@ -148,10 +148,13 @@ export class HealthSite implements AsyncDisposable {
         entriesOf(empty).patch(entries, []),
       ).set("WorkloadEntry", workloadsOf(empty).patch(this.workloads, [])),
       services: empty.services.patch(local.map(recordOf), []),
-      origins: new Map([["ServiceEntry", NO_ORIGINS.patch(origins, [])], [
-        "WorkloadEntry",
-        NO_ORIGINS.patch(this.remoteWorkloads.map((one) => resource(one, "")), []),
-      ]]),
+      origins: new Map([
+        ["ServiceEntry", NO_ORIGINS.patch(origins, [])],
+        [
+          "WorkloadEntry",
+          NO_ORIGINS.patch(this.remoteWorkloads.map((one) => resource(one, "")), []),
+        ],
+      ]),
     });
     await this.history.save(this.newest, { signal: new AbortController().signal });
     this.#cache.publish({ snapshot: this.newest, changedAt: this.clock.now() });

@@ -196,13 +196,16 @@ Deno.test("log sink: writes complete lines in order despite short writes", async
 Deno.test("log sink: drops lines instead of blocking or growing if the reader stalls", async () => {
   let out = "";
   const gate = Promise.withResolvers<void>();
-  const sink = new StreamSink({
-    write: async (bytes) => {
-      await gate.promise;
-      out += new TextDecoder().decode(bytes);
-      return bytes.length;
+  const sink = new StreamSink(
+    {
+      write: async (bytes) => {
+        await gate.promise;
+        out += new TextDecoder().decode(bytes);
+        return bytes.length;
+      },
     },
-  }, { buffer: 1_000 });
+    { buffer: 1_000 },
+  );
   for (let i = 0; i < 1_000; i++) sink.write(`line ${i}`);
   await sink.flush(10);
   assertEquals(out, "");

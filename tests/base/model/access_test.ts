@@ -30,20 +30,19 @@ Deno.test("access: token, JWT and certificate names never match each other's rul
 
 Deno.test("access: the first fully matching rule applies", () => {
   const ci: Bearer = { by: "token", name: "ci" };
-  const allow = [{ identity: "a", token: "ci" }, { token: "ci", namespaces: ["x"] }, {
-    namespaces: ["y"],
-  }];
-  assertEquals([
-    outcome(allow, ["a"], ci),
-    outcome(allow, ["b"], ci),
-    outcome(allow, ["a"]),
-    outcome(allow),
-  ], ["all", "x", "y", "y"]);
-  assertEquals([outcome([]), outcome([], undefined, ci), outcome([], ["a"])], [
-    "UNAUTHENTICATED",
-    "all",
-    "all",
-  ]);
+  const allow = [
+    { identity: "a", token: "ci" },
+    { token: "ci", namespaces: ["x"] },
+    { namespaces: ["y"] },
+  ];
+  assertEquals(
+    [outcome(allow, ["a"], ci), outcome(allow, ["b"], ci), outcome(allow, ["a"]), outcome(allow)],
+    ["all", "x", "y", "y"],
+  );
+  assertEquals(
+    [outcome([]), outcome([], undefined, ci), outcome([], ["a"])],
+    ["UNAUTHENTICATED", "all", "all"],
+  );
 });
 
 Deno.test("access: the handshake requires a certificate unless a token alone suffices", () => {

@@ -28,12 +28,10 @@ Deno.test("honoursDrain: drains only while enough endpoints remain", () => {
       ...(minHealthy === undefined ? {} : { minHealthy }),
     });
   assertEquals([of(1, 9), of(0, 1), of(0, 0)], [true, false, false]);
-  assertEquals([of(1, 1, 0.5), of(1, 2, 0.5), of(2, 0, 1), of(9, 1, 1)], [
-    true,
-    false,
-    true,
-    false,
-  ]);
+  assertEquals(
+    [of(1, 1, 0.5), of(1, 2, 0.5), of(2, 0, 1), of(9, 1, 1)],
+    [true, false, true, false],
+  );
   assertEquals(of(0, 2, 0), false);
 });
 

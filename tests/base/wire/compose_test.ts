@@ -40,14 +40,17 @@ const resource: fc.Arbitrary<Resource> = fc.record({ name: text, version: text }
 }));
 /** Resources split into runs, as a collection stores them. */
 const runs = fc.array(fc.array(resource, { maxLength: 3 }), { maxLength: 3 });
-const envelope: fc.Arbitrary<Envelope> = fc.record({
-  type: text,
-  version: text,
-  nonce: text,
-  removed: fc.array(text, { maxLength: 3 }),
-  incremental: fc.boolean(),
-  controlPlane: text,
-}, { requiredKeys: ["type", "version", "nonce"] });
+const envelope: fc.Arbitrary<Envelope> = fc.record(
+  {
+    type: text,
+    version: text,
+    nonce: text,
+    removed: fc.array(text, { maxLength: 3 }),
+    incremental: fc.boolean(),
+    controlPlane: text,
+  },
+  { requiredKeys: ["type", "version", "nonce"] },
+);
 
 /** Flattens a message and checks its declared length. */
 function bytesOf(message: Message): Uint8Array {
@@ -155,12 +158,10 @@ Deno.test("compose: an empty response carries its version, type and nonce", () =
     incremental: false,
   });
   const sotw = discoveryResponseCodec.decode(bytesOf(composeSotw(e, [])));
-  assertEquals([sotw.versionInfo, sotw.typeUrl, sotw.nonce, sotw.resources], [
-    "v",
-    "istio/x",
-    "1",
-    [],
-  ]);
+  assertEquals(
+    [sotw.versionInfo, sotw.typeUrl, sotw.nonce, sotw.resources],
+    ["v", "istio/x", "1", []],
+  );
   const delta = deltaDiscoveryResponseCodec.decode(bytesOf(composeDelta(e, [])));
   assertEquals([delta.systemVersionInfo, delta.typeUrl, delta.nonce], ["v", "istio/x", "1"]);
   assertEquals(encodeResources("mcp", ANY, []).length, 0);

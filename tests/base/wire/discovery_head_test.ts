@@ -44,11 +44,13 @@ Deno.test("discovery head: rejects a response truncated inside a field", () => {
   for (let end = 0; end <= bytes.length; end++) {
     const cut = bytes.subarray(0, end);
     if (whole.has(end)) readDiscoveryHead(cut, "sotw");
-    else {assertThrows(
+    else {
+      assertThrows(
         () => readDiscoveryHead(cut, "sotw"),
         WireError,
         "invalid discovery response",
-      );}
+      );
+    }
   }
 });
 

@@ -70,9 +70,12 @@ Deno.test("Istio JSON: accepts the field values that Istio accepts", () => {
     [`${NETWORKING}.HTTPRetry`, "retryRemoteLocalities", null, undefined],
     [`${NETWORKING}.Percent`, "value", "NaN", NaN],
     [`${NETWORKING}.Percent`, "value", "1.50", 1.5],
-    ["istio.security.v1beta1.PeerAuthentication", "portLevelMtls", { "80": {} }, {
-      80: { mode: "UNSET" },
-    }],
+    [
+      "istio.security.v1beta1.PeerAuthentication",
+      "portLevelMtls",
+      { "80": {} },
+      { 80: { mode: "UNSET" } },
+    ],
     [`${NETWORKING}.HTTPBody`, "bytes", "AAE=", new Uint8Array([0, 1])],
     [`${NETWORKING}.HTTPBody`, "bytes", [0, 1], new Uint8Array([0, 1])],
   ];

@@ -43,101 +43,143 @@ const CASES = {
     [save("a", barred("tills")), save("b", barred("guests")), disconnect("b"), save("a")],
     ["shop/barred of b for pos: guests"],
   ],
-  "both policies of a disconnected site take over from a retired one": [[
-    save("a", callers("tills"), barred("kiosks")),
-    save("b", callers("guests", "kiosks"), barred("guests")),
-    disconnect("b"),
-    RESTART,
-    forget("a"),
-  ], ["shop/barred of b for pos: guests", "shop/callers of b for pos: guests kiosks"]],
-  "a policy for other workloads takes over": [[
-    save("a", callers("tills")),
-    save("b", { "shop/callers": { from: ["kiosks"], app: "cam" } }),
-    disconnect("b"),
-    save("a"),
-  ], ["shop/callers of b for cam: kiosks"]],
+  "both policies of a disconnected site take over from a retired one": [
+    [
+      save("a", callers("tills"), barred("kiosks")),
+      save("b", callers("guests", "kiosks"), barred("guests")),
+      disconnect("b"),
+      RESTART,
+      forget("a"),
+    ],
+    ["shop/barred of b for pos: guests", "shop/callers of b for pos: guests kiosks"],
+  ],
+  "a policy for other workloads takes over": [
+    [
+      save("a", callers("tills")),
+      save("b", { "shop/callers": { from: ["kiosks"], app: "cam" } }),
+      disconnect("b"),
+      save("a"),
+    ],
+    ["shop/callers of b for cam: kiosks"],
+  ],
   "a policy admits nobody while its site's DENY policy has lost its name": [
     [...WITH_LOST_DENIAL, save("a"), RESTART],
     ["shop/barred of c for pos: tills", "shop/callers of b for pos: closed"],
   ],
-  "a closed policy gets its newest rules with its DENY policy, while its site is away": [[
-    ...WITH_LOST_DENIAL,
-    save("a"),
-    save("b", callers("guests", "tills"), barred("guests")),
-    disconnect("b"),
-    RESTART,
-    save("c"),
-  ], ["shop/barred of b for pos: guests", "shop/callers of b for pos: guests tills"]],
-  "a closed policy is not removed for one that is blocked": [[
-    ...WITH_LOST_DENIAL,
-    save("a"),
-    save("b", { "shop/admins": { from: ["kiosks"], app: "pos" } }, barred("guests")),
-  ], ["shop/barred of c for pos: tills", "shop/callers of b for pos: closed"]],
-  "a copy takes over after its owner has edited the policy": [[
-    save("a", callers("kiosks")),
-    save("b", callers("kiosks")),
-    disconnect("b"),
-    save("a", callers("tills")),
-    save("a"),
-  ], ["shop/callers of b for pos: kiosks"]],
-  "a caller that both sites have removed is not admitted": [[
-    save("a", callers("kiosks", "tills")),
-    save("b", callers("kiosks", "tills")),
-    save("b", callers("kiosks")),
-    disconnect("b"),
-    save("a"),
-  ], ["shop/callers of b for pos: kiosks"]],
-  "the last valid version takes over": [[
-    save("a", callers("tills")),
-    save("b", callers("kiosks")),
-    save("b", { "shop/callers": { from: ["guests"], app: "pos", isInvalid: true } }),
-    disconnect("b"),
-    save("a"),
-  ], ["shop/callers of b for pos: kiosks"]],
-  "a copy admits nobody while its site's DENY policy is invalid": [[
-    save("a", callers("guests", "tills"), barred("guests")),
-    save("b", callers("guests", "tills"), {
-      "shop/barred-b": { from: ["guests"], app: "pos", isInvalid: true },
-    }),
-    disconnect("b"),
-    forget("a"),
-  ], ["shop/callers of b for pos: closed"]],
-  "a policy admits nobody if the same save ends its site's copy of a DENY policy": [[
-    save("a", callers("guests", "tills"), barred("guests", "kiosks")),
-    save("b", callers("guests", "tills"), barred("guests", "kiosks")),
-    disconnect("b"),
-    save("a", barred("kiosks")),
-  ], ["shop/barred of a for pos: kiosks", "shop/callers of b for pos: closed"]],
-  "a copy stays closed while its removal waits for an invalid DENY policy": [[
-    save("a", callers("kiosks")),
-    save("b", callers("kiosks")),
-    save("b", { "shop/barred-b": { from: ["guests"], app: "pos", isInvalid: true } }),
-    RESTART,
-    save("a"),
-  ], ["shop/callers of b for pos: closed"]],
-  "a removal that waited for a copy follows the owner's whole save": [[
-    save("a", callers("guests", "tills"), { "shop/callers-a": { from: ["guests"], app: "pos" } }),
-    save("b", callers("tills"), barred("guests")),
-    save("b", callers("tills")),
-    save("a", callers("tills")),
-  ], ["shop/callers of a for pos: tills"]],
-  "a policy does not replace a copy whose removal is blocked": [[
-    save("a", callers("tills"), barred("guests")),
-    save("b", callers("tills"), barred("guests")),
-    save("b", { "bank/callers": { from: ["kiosks"], app: "pos" } }, INVALID_DENIAL),
-  ], ["shop/barred of a for pos: guests", "shop/callers of a for pos: tills"]],
-  "a removal does not wait for the invalid edit of a copy in another namespace": [[
-    save("a", barred("guests")),
-    save("b", barred("guests"), { "bank/callers": { from: ["kiosks"], app: "pos" } }),
-    save("b", INVALID_DENIAL),
-  ], ["shop/barred of a for pos: guests"]],
-  "the owner of identical policies stays over a restart": [[
-    save("a", callers("tills")),
-    save("b", callers("tills")),
-    save("a"),
-    save("a", callers("tills")),
-    RESTART,
-  ], ["shop/callers of b for pos: tills"]],
+  "a closed policy gets its newest rules with its DENY policy, while its site is away": [
+    [
+      ...WITH_LOST_DENIAL,
+      save("a"),
+      save("b", callers("guests", "tills"), barred("guests")),
+      disconnect("b"),
+      RESTART,
+      save("c"),
+    ],
+    ["shop/barred of b for pos: guests", "shop/callers of b for pos: guests tills"],
+  ],
+  "a closed policy is not removed for one that is blocked": [
+    [
+      ...WITH_LOST_DENIAL,
+      save("a"),
+      save("b", { "shop/admins": { from: ["kiosks"], app: "pos" } }, barred("guests")),
+    ],
+    ["shop/barred of c for pos: tills", "shop/callers of b for pos: closed"],
+  ],
+  "a copy takes over after its owner has edited the policy": [
+    [
+      save("a", callers("kiosks")),
+      save("b", callers("kiosks")),
+      disconnect("b"),
+      save("a", callers("tills")),
+      save("a"),
+    ],
+    ["shop/callers of b for pos: kiosks"],
+  ],
+  "a caller that both sites have removed is not admitted": [
+    [
+      save("a", callers("kiosks", "tills")),
+      save("b", callers("kiosks", "tills")),
+      save("b", callers("kiosks")),
+      disconnect("b"),
+      save("a"),
+    ],
+    ["shop/callers of b for pos: kiosks"],
+  ],
+  "the last valid version takes over": [
+    [
+      save("a", callers("tills")),
+      save("b", callers("kiosks")),
+      save("b", { "shop/callers": { from: ["guests"], app: "pos", isInvalid: true } }),
+      disconnect("b"),
+      save("a"),
+    ],
+    ["shop/callers of b for pos: kiosks"],
+  ],
+  "a copy admits nobody while its site's DENY policy is invalid": [
+    [
+      save("a", callers("guests", "tills"), barred("guests")),
+      save("b", callers("guests", "tills"), {
+        "shop/barred-b": { from: ["guests"], app: "pos", isInvalid: true },
+      }),
+      disconnect("b"),
+      forget("a"),
+    ],
+    ["shop/callers of b for pos: closed"],
+  ],
+  "a policy admits nobody if the same save ends its site's copy of a DENY policy": [
+    [
+      save("a", callers("guests", "tills"), barred("guests", "kiosks")),
+      save("b", callers("guests", "tills"), barred("guests", "kiosks")),
+      disconnect("b"),
+      save("a", barred("kiosks")),
+    ],
+    ["shop/barred of a for pos: kiosks", "shop/callers of b for pos: closed"],
+  ],
+  "a copy stays closed while its removal waits for an invalid DENY policy": [
+    [
+      save("a", callers("kiosks")),
+      save("b", callers("kiosks")),
+      save("b", { "shop/barred-b": { from: ["guests"], app: "pos", isInvalid: true } }),
+      RESTART,
+      save("a"),
+    ],
+    ["shop/callers of b for pos: closed"],
+  ],
+  "a removal that waited for a copy follows the owner's whole save": [
+    [
+      save("a", callers("guests", "tills"), { "shop/callers-a": { from: ["guests"], app: "pos" } }),
+      save("b", callers("tills"), barred("guests")),
+      save("b", callers("tills")),
+      save("a", callers("tills")),
+    ],
+    ["shop/callers of a for pos: tills"],
+  ],
+  "a policy does not replace a copy whose removal is blocked": [
+    [
+      save("a", callers("tills"), barred("guests")),
+      save("b", callers("tills"), barred("guests")),
+      save("b", { "bank/callers": { from: ["kiosks"], app: "pos" } }, INVALID_DENIAL),
+    ],
+    ["shop/barred of a for pos: guests", "shop/callers of a for pos: tills"],
+  ],
+  "a removal does not wait for the invalid edit of a copy in another namespace": [
+    [
+      save("a", barred("guests")),
+      save("b", barred("guests"), { "bank/callers": { from: ["kiosks"], app: "pos" } }),
+      save("b", INVALID_DENIAL),
+    ],
+    ["shop/barred of a for pos: guests"],
+  ],
+  "the owner of identical policies stays over a restart": [
+    [
+      save("a", callers("tills")),
+      save("b", callers("tills")),
+      save("a"),
+      save("a", callers("tills")),
+      RESTART,
+    ],
+    ["shop/callers of b for pos: tills"],
+  ],
 };
 
 for (const kind of ["single", "replica"]) {

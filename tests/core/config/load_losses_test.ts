@@ -94,10 +94,11 @@ Deno.test("load: reports a deferred removal and applies it once the error is fix
 });
 
 Deno.test("load: include can be emptied, shortened or replaced by inline services", () => {
-  const cases = [["include: []\n", []], ["include: [core/]\n", ["auth", "dns"]], [
-    services(...ALL),
-    ALL,
-  ]] as const;
+  const cases = [
+    ["include: []\n", []],
+    ["include: [core/]\n", ["auth", "dns"]],
+    [services(...ALL), ALL],
+  ] as const;
   for (const [text, names] of cases) {
     for (const site of edited({ "c.yaml": text })) {
       assertEquals([site.names(), rules(site), site.last!.vanished], [names, [], undefined]);

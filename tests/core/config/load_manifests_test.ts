@@ -228,8 +228,7 @@ Deno.test("manifests: accepts ambiguous scalars in quotes and in service files",
 });
 
 Deno.test("manifests: accepts an integer key only in canonical form", () => {
-  const policy = (key: string) =>
-    `apiVersion: security.istio.io/v1
+  const policy = (key: string) => `apiVersion: security.istio.io/v1
 kind: PeerAuthentication
 metadata: { name: p }
 spec: { selector: { matchLabels: { app: x } }, portLevelMtls: { ${key}: { mode: DISABLE } } }

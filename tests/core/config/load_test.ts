@@ -654,10 +654,13 @@ Deno.test("load: rejects a file with too many values before parsing it", () => {
   // A parser would report the bracket.
   using conf = new Case({ "c.yaml": `services: ]${"a,".repeat(6_100_000)}a]\n` });
   const { usable } = conf.load();
-  assertEquals([usable, conf.findings()], [false, [
-    "c.yaml: error: file has more than 6000000 values; split the services across several " +
-    "files [config/size]",
-  ]]);
+  assertEquals(
+    [usable, conf.findings()],
+    [false, [
+      "c.yaml: error: file has more than 6000000 values; split the services across several " +
+      "files [config/size]",
+    ]],
+  );
 });
 
 fullTest("load: rejects files once the total size limit is exceeded", () => {

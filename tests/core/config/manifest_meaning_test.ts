@@ -131,9 +131,12 @@ Deno.test("unused rules: reports near misses, but not other hosts of the cluster
 const CHECKS = "proxy.istio.io/health-checks-enabled";
 
 const workload = (checks: string, ...conditions: [string, unknown][]) =>
-  manifest("WorkloadEntry", { address: "192.0.2.1", labels: { app: "vm" } }, {
-    annotations: { [CHECKS]: checks },
-  }, { status: { conditions: conditions.map(([type, status]) => ({ type, status })) } });
+  manifest(
+    "WorkloadEntry",
+    { address: "192.0.2.1", labels: { app: "vm" } },
+    { annotations: { [CHECKS]: checks } },
+    { status: { conditions: conditions.map(([type, status]) => ({ type, status })) } },
+  );
 
 /** Returns whether istiod, which gets no status, and Pinnace's own clients use the entry. */
 function usedBy(conf: Case) {

@@ -4,13 +4,12 @@ import { CatalogueBuilder } from "../../../lib/core/view/catalogue.ts";
 import { Case, entry } from "./testdata/manifest_case.ts";
 
 Deno.test("manifests: detects edits between values that JSON cannot distinguish", () => {
-  const plugin = (value: string) =>
-    `apiVersion: extensions.istio.io/v1alpha1
+  const plugin = (value: string) => `apiVersion: extensions.istio.io/v1alpha1
 kind: WasmPlugin
 metadata: { name: p, namespace: shop }
 spec: { url: "oci://example.com/p:v1", sha256: "${
-      "a".repeat(64)
-    }", pluginConfig: { limit: ${value} } }
+  "a".repeat(64)
+}", pluginConfig: { limit: ${value} } }
 `;
   for (const after of [".nan", ".inf", "-.inf"]) {
     using test = new Case({ "istio/p.yaml": plugin("null") });
@@ -47,17 +46,17 @@ Deno.test("manifests: warns about weight 0 and sends the object to Istio unchang
 });
 
 Deno.test("manifests: clients get no endpoints if all inline or selected weights are 0", () => {
-  const workload = (weight: string) =>
-    `---
+  const workload = (weight: string) => `---
 apiVersion: networking.istio.io/v1
 kind: WorkloadEntry
 metadata: { name: w }
 spec: { address: 192.0.2.3, labels: { app: b }${weight} }
 `;
-  const texts = (weight: string) =>
-    `${
-      entry("a", "a.example.com").replace("NONE", "DNS")
-    }  endpoints: [{ address: a1.example.com, weight: "0" }]
+  const texts = (
+    weight: string,
+  ) => `${
+    entry("a", "a.example.com").replace("NONE", "DNS")
+  }  endpoints: [{ address: a1.example.com, weight: "0" }]
 ---
 ${entry("b", "b.example.com").replace("NONE", "STATIC")}  workloadSelector: { labels: { app: b } }
 ${workload(weight)}`;

@@ -29,10 +29,10 @@ Deno.test("name variables: expand in settings, services, included files and mani
   using one = loaded({ "c.yaml": SHARED, "more/db.yaml": INCLUDED, "more/route.yaml": ROUTE });
   assertEquals(one.findings(), []);
   const [pos, db] = one.reader.services.map(({ service }) => service);
-  assertEquals([...pos.hosts, ...db.hosts], [
-    "pos-value.shop-value.value.example",
-    "db.value.example",
-  ]);
+  assertEquals(
+    [...pos.hosts, ...db.hosts],
+    ["pos-value.shop-value.value.example", "db.value.example"],
+  );
   assertEquals([pos.endpoints[0].locality, pos.endpoints[0].network], ["eu/value", "value"]);
   assertEquals(one.last.settings.pull[0].host, "{service}.value.test");
   assert(new Ajv({ strict: false }).validate(schema, load(SHARED)));

@@ -15,13 +15,16 @@ Deno.test("convert: wraps the ServiceEntry in an MCP resource", () => {
   const { name, version, bytes } = resource({ labels: { a: "b" }, annotations: { c: "d" } });
   assertEquals(name, "default/orders");
   const { metadata, body } = mcpResourceCodec.decode(bytes);
-  assertEquals({ ...metadata, labels: { ...metadata!.labels } }, {
-    name: "default/orders",
-    createTime: { seconds: 1577836800, nanos: 0 },
-    version,
-    labels: { a: "b" },
-    annotations: Object.assign(Object.create(null), { c: "d" }),
-  });
+  assertEquals(
+    { ...metadata, labels: { ...metadata!.labels } },
+    {
+      name: "default/orders",
+      createTime: { seconds: 1577836800, nanos: 0 },
+      version,
+      labels: { a: "b" },
+      annotations: Object.assign(Object.create(null), { c: "d" }),
+    },
+  );
   assertEquals(body!.typeUrl, "type.googleapis.com/istio.networking.v1alpha3.ServiceEntry");
   assertEquals(serviceEntryCodec.decode(body!.value).hosts, ["orders.default.svc.cluster.local"]);
 });

@@ -78,8 +78,7 @@ for (const [kind, cases] of Object.entries(CASES)) {
   });
 }
 
-const file = (status) =>
-  `services:
+const file = (status) => `services:
   - name: till
     ports: ["15001/TLS"]
     endpoints: [192.0.2.1]

@@ -78,10 +78,12 @@ Deno.test("sink lag: an unrequested kind counts unless sinks[].collections exclu
     stream.request(requestResourcesCodec.encode({ collection }));
     await bench.answer(stream);
     if (collections.length > 0) assertEquals(behind(bench), undefined);
-    else {assertMatch(
+    else {
+      assertMatch(
         behind(bench)!.reason,
         /has not requested ServiceEntry; .*chart's `kinds`.*grant SITE --kind ServiceEntry`/,
-      );}
+      );
+    }
   }
 });
 

@@ -63,11 +63,10 @@ fullTest("slow link: a download outlasts the client's keepalive", async () => {
   let size = 0;
   stream.onRequest(({ length }) => size = length);
   await until(() => size > 0 || stream.signal.aborted, "the download ends", LONG);
-  assertEquals([size, stream.traffic.received, stream.traffic.midMessage], [
-    900_000,
-    900_005,
-    false,
-  ]);
+  assertEquals(
+    [size, stream.traffic.received, stream.traffic.midMessage],
+    [900_000, 900_005, false],
+  );
 });
 
 fullTest("slow link: a download outlasts limits.stalled between two window updates", async () => {

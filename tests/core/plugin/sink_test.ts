@@ -16,16 +16,20 @@ function start(bench: Bench, plugin?: Sink) {
     context = given;
     while (true) states.push(await context.next(signal));
   };
-  const sink = new RunningSink(plugin ?? { run }, { name: "test", wave: 1 }, {
-    instance: "edge",
-    folder: "/",
-    clock: bench.clock,
-    random: () => 0,
-    log: log.logger("sink"),
-    onNack: (member) => nacks.push(member),
-    observe: () => ({ delivered() {}, answered() {}, [Symbol.dispose]() {} }),
-    streams: { sessions: bench.sessions, observer: { up() {}, down() {} } } as never,
-  });
+  const sink = new RunningSink(
+    plugin ?? { run },
+    { name: "test", wave: 1 },
+    {
+      instance: "edge",
+      folder: "/",
+      clock: bench.clock,
+      random: () => 0,
+      log: log.logger("sink"),
+      onNack: (member) => nacks.push(member),
+      observe: () => ({ delivered() {}, answered() {}, [Symbol.dispose]() {} }),
+      streams: { sessions: bench.sessions, observer: { up() {}, down() {} } } as never,
+    },
+  );
   return { sink, states, nacks, lines, context: context! };
 }
 
@@ -64,10 +68,10 @@ Deno.test("sink: a NACK reaches the rollout and lasts until the next ACK", async
   context.ack(states[1]!);
   await bench.publish("3");
   context.nack(states[2]!, "bad host");
-  assertEquals(nacks.map(({ refusal }) => [refusal!.count, refusal!.total]), [[0, true], [
-    1,
-    false,
-  ]]);
+  assertEquals(nacks.map(({ refusal }) => [refusal!.count, refusal!.total]), [
+    [0, true],
+    [1, false],
+  ]);
   assertEquals(sink.status().behind!.reason, "it rejected a push: bad host");
   await bench.publish("4");
   context.ack(states[3]!);
@@ -158,11 +162,10 @@ Deno.test("sink: lists a bounded number of findings, and logs each once", async 
     (_, at) => ({ severity: "error", rule: "r", message: `${at}` } as const),
   );
   for (let pass = 0; pass < 2; pass++) context.problems({ findings, holds: [] });
-  assertEquals([sink.findings.length, sink.findings.at(-1)!.message, lines.length], [
-    51,
-    "10 more like these",
-    51,
-  ]);
+  assertEquals(
+    [sink.findings.length, sink.findings.at(-1)!.message, lines.length],
+    [51, "10 more like these", 51],
+  );
 });
 
 Deno.test("sink: without a wave, is behind from the end of its connection", async () => {

@@ -26,11 +26,14 @@ const [A, B] = ["10.0.0.1", "10.0.0.2"];
 
 /** Starts with A at the weight 1. Its methods return the pushes that follow, as addresses or weights. */
 class Peer {
-  readonly #subscriptions = new Subscriptions({
-    prefix: "",
-    resolver: collectionResolver({ unknownCollection: "empty" }),
-    givesVerdicts: () => true,
-  }, { partial: false });
+  readonly #subscriptions = new Subscriptions(
+    {
+      prefix: "",
+      resolver: collectionResolver({ unknownCollection: "empty" }),
+      givesVerdicts: () => true,
+    },
+    { partial: false },
+  );
   readonly #nonces = new Map<string, string>();
 
   constructor(givesVerdicts: boolean) {

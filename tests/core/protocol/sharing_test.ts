@@ -205,9 +205,10 @@ for (const [variant, Machine] of [["sotw", SotwMachine], ["delta", DeltaMachine]
     const wanted = { all: false, names: Object.keys(services(1000, "")) };
     for (let i = 0; i < 3; i++) {
       const machine = new Machine({ prefix: "", resolver }) as StreamMachine<unknown>;
-      const peer = (variant === "sotw"
-        ? new SotwPeer(type, wanted)
-        : new DeltaPeer(type, wanted)) as ModelPeer<unknown>;
+      const peer =
+        (variant === "sotw"
+          ? new SotwPeer(type, wanted)
+          : new DeltaPeer(type, wanted)) as ModelPeer<unknown>;
       machine.retarget(before);
       assert(machine.receive(peer.connect(false)!).ok);
       assert(machine.receive(peer.take(machine.next()!, true)).ok);

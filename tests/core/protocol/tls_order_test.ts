@@ -66,11 +66,14 @@ function withTls(...services: string[]): Contents {
 }
 
 class Peer {
-  readonly #subscriptions = new Subscriptions({
-    prefix: "",
-    resolver: collectionResolver({ unknownCollection: "empty" }),
-    givesVerdicts: () => true,
-  }, { partial: false });
+  readonly #subscriptions = new Subscriptions(
+    {
+      prefix: "",
+      resolver: collectionResolver({ unknownCollection: "empty" }),
+      givesVerdicts: () => true,
+    },
+    { partial: false },
+  );
   readonly #nonces = new Map<string, string>();
 
   constructor(kinds: readonly Kind[], givesVerdicts = false) {

@@ -261,11 +261,10 @@ Deno.test("port order: the order in which sources arrive during a warm-up does n
     for (const { name, version, bytes } of [ORDERS, ANALYTICS].map(entryOf)) {
       const change = { names: [name], versions: [version], lengths: [bytes.length], bytes };
       const changes = [{ kind: "ServiceEntry", ...change, removed: [] }];
-      publisher.take({ usable: true, settings: SETTINGS, changes }, {
-        full: false,
-        changedAt: 0,
-        causes: [],
-      });
+      publisher.take(
+        { usable: true, settings: SETTINGS, changes },
+        { full: false, changedAt: 0, causes: [] },
+      );
       await publisher.idle();
     }
     const site = Object.assign(new Site(), { snapshot: cache.current.snapshot });

@@ -361,13 +361,16 @@ Deno.test("peer rules: ignores a change of id on an open stream", async () => {
 
 Deno.test("peer rules: matches on annotations, metadata, identity, listener and sink", async () => {
   using bench = new Bench();
-  await bench.publish(["shop/a"], [
-    rule({ annotations: { site: "fra" } }),
-    rule({ metadata: { GENERATOR: "api" } }),
-    rule({ identity: "spiffe://example.org/*" }),
-    rule({ listener: "*:15012" }),
-    rule({ sink: "mesh-*" }, { wave: 2 }),
-  ]);
+  await bench.publish(
+    ["shop/a"],
+    [
+      rule({ annotations: { site: "fra" } }),
+      rule({ metadata: { GENERATOR: "api" } }),
+      rule({ identity: "spiffe://example.org/*" }),
+      rule({ listener: "*:15012" }),
+      rule({ sink: "mesh-*" }, { wave: 2 }),
+    ],
+  );
   const ruleOf = async (session: Session<unknown>, stream: FakeStream, request: Uint8Array) => {
     stream.request(request);
     await settle();

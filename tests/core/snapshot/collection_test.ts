@@ -204,12 +204,10 @@ Deno.test("collection: the last duplicate wins, and a change overrides a removal
 
 Deno.test("collection: handles empty and emptied collections", () => {
   const empty = Collection.empty(ANY);
-  assertEquals([empty.size, [...empty], empty.pieces("mcp"), empty.get("a")], [
-    0,
-    [],
-    [],
-    undefined,
-  ]);
+  assertEquals(
+    [empty.size, [...empty], empty.pieces("mcp"), empty.get("a")],
+    [0, [], [], undefined],
+  );
   const cleared = Collection.of(ANY, many(500)).patch([], many(500).map((r) => r.name));
   assertEquals([cleared.size, cleared.version], [0, empty.version]);
   assertEquals(empty.diff(Collection.of(ANY, many(3))).removed, many(3).map((r) => r.name).sort());
@@ -317,12 +315,10 @@ Deno.test("collection: a pick has the version and the bytes that 0.4.0 sends", (
   const names = [...all].filter((_, at) => at % 2 === 0).map(({ name }) => name);
   const picked = all.pick(new Set(names));
   const digests = FORMATS.map((format) => contentHash(picked.pieces(format)));
-  assertEquals([picked.version, ...digests], [
-    "d6ac50aefe0f8664",
-    "2d6561086faadfc0",
-    "922681c98a26fa5d",
-    "d787c78b2e168b56",
-  ]);
+  assertEquals(
+    [picked.version, ...digests],
+    ["d6ac50aefe0f8664", "2d6561086faadfc0", "922681c98a26fa5d", "d787c78b2e168b56"],
+  );
 });
 
 Deno.test("collection: a pick keeps its encoding only once it is sent again", () => {

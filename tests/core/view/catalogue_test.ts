@@ -127,9 +127,10 @@ Deno.test("catalogue: compares hosts case-insensitively and keeps their spelling
   const { services } = new CatalogueBuilder().build(snapshotOf({ own: [a, c], virtual, rules }));
   const { service, traffic, otherGroups } = services.get("s/a")!;
   assertEquals([service.hosts, service.aliases], [["a.s"], ["Mine", "A.S"]]);
-  assertEquals(otherGroups!.map(({ service }) => [service.hosts, service.aliases]), [[["b.s"], [
-    "B.s",
-  ]]]);
+  assertEquals(otherGroups!.map(({ service }) => [service.hosts, service.aliases]), [[
+    ["b.s"],
+    ["B.s"],
+  ]]);
   assertEquals(traffic.http[0]!.to, [{ host: "a.s", subset: "v1", weight: 1 }]);
   assertEquals([...traffic.subsets.keys()], ["v1"]);
   const dnsService = services.get("s/c")!.service;

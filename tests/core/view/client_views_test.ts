@@ -132,10 +132,10 @@ Deno.test("client views: rebuilds a view when resolved addresses change", () => 
   assertEquals([...views.lookUps()], ["dns.example"]);
   addresses.set("dns.example", ["192.0.2.1"]);
   const after = of("dubbo", ALL, snapshot);
-  assertEquals([clusterOf(before), clusterOf(after)], [
-    "dubbo default ?",
-    "dubbo default 192.0.2.1",
-  ]);
+  assertEquals(
+    [clusterOf(before), clusterOf(after)],
+    ["dubbo default ?", "dubbo default 192.0.2.1"],
+  );
 });
 
 Deno.test("client views: drops unused views and their findings", () => {

@@ -56,10 +56,10 @@ Deno.test("entries without rules: no filter passes an entry whose TLS rule it hi
   const filters = [rights({ namespaces: ["shop"] }), rights({ kinds: ["ServiceEntry"] })];
   for (const select of [BY_LABEL, BY_NAMESPACE, ...filters]) {
     const view = new SnapshotViews().of(select, snapshot);
-    assertEquals([namesIn(view, "ServiceEntry"), namesIn(view, "DestinationRule")], [
-      ["shop/b"],
-      [],
-    ]);
+    assertEquals(
+      [namesIn(view, "ServiceEntry"), namesIn(view, "DestinationRule")],
+      [["shop/b"], []],
+    );
   }
   assertEquals(entriesFor(BY_LABEL, rule("shop/all", "*.pay.test")), []);
 });

@@ -74,9 +74,10 @@ Deno.test("istiod addresses: the entry keeps its fields, has a new version, and 
   const entries = entriesOf(GENERATED, ["HTTP"]);
   const original = entries.get("shop/orders")!;
   const adapted = sent(entries);
-  assertEquals({ ...decodeEntry(adapted)!.entry, addresses: [] }, {
-    ...decodeEntry(original)!.entry,
-  });
+  assertEquals(
+    { ...decodeEntry(adapted)!.entry, addresses: [] },
+    { ...decodeEntry(original)!.entry },
+  );
   assert(Buffer.from(adapted.bytes).includes(UNKNOWN_FIELD));
   assertNotEquals(adapted.version, original.version);
   assertStrictEquals(sent(entries), adapted);

@@ -83,7 +83,7 @@ export const histories: fc.Arbitrary<Snapshot[]> = fc.array(edits, {
   return Object.assign(snapshots, { [fc.toStringMethod]: () => JSON.stringify(all) });
 });
 
-export const clients: fc.Arbitrary<ClientWorkload> = fc.record({
-  namespace: fc.constantFrom(...NAMESPACES, "d"),
-  labels,
-}, { requiredKeys: ["labels"], noNullPrototype: true });
+export const clients: fc.Arbitrary<ClientWorkload> = fc.record(
+  { namespace: fc.constantFrom(...NAMESPACES, "d"), labels },
+  { requiredKeys: ["labels"], noNullPrototype: true },
+);

@@ -135,10 +135,10 @@ Deno.test("view builder: rebuilds only the services whose resolved addresses cha
   const known = new Map<string, readonly string[]>();
   const all = catalogue(served("x/a"), served("x/d", { hosts: ["dns.example"] }));
   const view = builder.build(all, known);
-  assertEquals([text(view, "Cluster", "dns.example"), [...view.lookUps]], [
-    "x/d?",
-    ["dns.example"],
-  ]);
+  assertEquals(
+    [text(view, "Cluster", "dns.example"), [...view.lookUps]],
+    ["x/d?", ["dns.example"]],
+  );
   translator.contributed = [];
   known.set("dns.example", ["192.0.2.1", "192.0.2.2"]);
   const next = builder.build(all, known);

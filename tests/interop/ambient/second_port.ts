@@ -56,9 +56,12 @@ export async function handOverInMesh(world: World & { readonly ztunnel: MeshProx
   assert(isAllowed(second), "the policy must precede the endpoint");
   assert(isAllowed(usual), "ztunnel would cut the pooled connection");
   const moved = await connect(second, "a");
-  assertEquals([ztunnel.security(SERVICE), ztunnel.matches(POLICY).namespaces], [security, [
-    "shop",
-  ]]);
+  assertEquals(
+    [ztunnel.security(SERVICE), ztunnel.matches(POLICY).namespaces],
+    [security, [
+      "shop",
+    ]],
+  );
   assertEquals([pooled.ended, await route()], [undefined, routeBefore]);
 
   database.primary = "b";

@@ -19,11 +19,15 @@ export function randomCases(seed: number, count: number, domain: string): Case[]
   const chance = new Chance(seed);
   const cases = Array.from({ length: count }, (_, at) => new RandomCase(chance, at, domain));
   const sidecars = NAMESPACES.map((namespace) =>
-    manifest("Sidecar", { name: "scoped", namespace }, {
-      workloadSelector: { labels: SCOPED_LABELS },
-      egress: [{ hosts: cases.map((one) => one.egressHost()) }],
-      outboundTrafficPolicy: { mode: "REGISTRY_ONLY" },
-    })
+    manifest(
+      "Sidecar",
+      { name: "scoped", namespace },
+      {
+        workloadSelector: { labels: SCOPED_LABELS },
+        egress: [{ hosts: cases.map((one) => one.egressHost()) }],
+        outboundTrafficPolicy: { mode: "REGISTRY_ONLY" },
+      },
+    )
   );
   return [...cases.map((one) => one.build()), { name: "random-sidecars", manifests: sidecars }];
 }
@@ -81,15 +85,19 @@ class RandomCase {
     const groups = chance.once(3) ? ports.map((port) => [port]) : [ports];
     const sharedName = groups.length > 1 && chance.once(3) ? { name: "main" } : {};
     return groups.map((group) =>
-      this.#object("ServiceEntry", {
-        hosts: [this.#full(this.#front), ...group.includes(ports[1]!) ? [] : short],
-        // istiod gives an address that two hosts share to either.
-        addresses: short.length > 0 ? [] : [`240.2.${this.#number}.1`],
-        ports: group.map((port) => ({ ...port, ...sharedName })),
-        resolution: "STATIC",
-        endpoints: ["v1", "v2"].map((version) => this.#workload({ version })),
-        ...this.#exportTo(),
-      }, { isTimed: groups.length > 1 })
+      this.#object(
+        "ServiceEntry",
+        {
+          hosts: [this.#full(this.#front), ...group.includes(ports[1]!) ? [] : short],
+          // istiod gives an address that two hosts share to either.
+          addresses: short.length > 0 ? [] : [`240.2.${this.#number}.1`],
+          ports: group.map((port) => ({ ...port, ...sharedName })),
+          resolution: "STATIC",
+          endpoints: ["v1", "v2"].map((version) => this.#workload({ version })),
+          ...this.#exportTo(),
+        },
+        { isTimed: groups.length > 1 },
+      )
     );
   }
 
@@ -134,27 +142,33 @@ class RandomCase {
 
   #destinationRule(): Manifest {
     const chance = this.#chance;
-    return this.#object("DestinationRule", {
-      host: this.#spell(chance.of([this.#front, this.#back])),
-      subsets: chance.of([["v1"], ["v2"], ["v1", "v2"]]).map(subset),
-      trafficPolicy: {
-        connectionPool: { tcp: { maxConnections: 1 + chance.below(1000) } },
-        // Istio completes neither the SNI nor the subject names.
-        ...chance.once(4)
-          ? { tls: { mode: "SIMPLE", sni: this.#back, subjectAltNames: [this.#back] } }
-          : {},
+    return this.#object(
+      "DestinationRule",
+      {
+        host: this.#spell(chance.of([this.#front, this.#back])),
+        subsets: chance.of([["v1"], ["v2"], ["v1", "v2"]]).map(subset),
+        trafficPolicy: {
+          connectionPool: { tcp: { maxConnections: 1 + chance.below(1000) } },
+          // Istio completes neither the SNI nor the subject names.
+          ...chance.once(4)
+            ? { tls: { mode: "SIMPLE", sni: this.#back, subjectAltNames: [this.#back] } }
+            : {},
+        },
+        ...this.#exportTo(),
       },
-      ...this.#exportTo(),
-    }, { namespace: this.#ruleNamespace() });
+      { namespace: this.#ruleNamespace() },
+    );
   }
 
   /** Returns a VirtualService, and its delegate if it has one. */
   #virtualServices(gateway: Manifest | undefined): Manifest[] {
     const chance = this.#chance;
     const delegate = chance.once(3)
-      ? this.#object("VirtualService", { http: [this.#httpRoute()] }, {
-        namespace: this.#ruleNamespace(),
-      })
+      ? this.#object(
+        "VirtualService",
+        { http: [this.#httpRoute()] },
+        { namespace: this.#ruleNamespace() },
+      )
       : undefined;
     const delegating = delegate === undefined ? [] : [{
       match: [{ uri: { prefix: "/delegated" } }],
@@ -168,14 +182,18 @@ class RandomCase {
     const hasTls = chance.once(2);
     // A deliberate difference: such a host is also sent short, and istiod gives it the HTTP routes.
     const hasHttp = !hasTls || host.includes(".");
-    const root = this.#object("VirtualService", {
-      hosts: [host, ...chance.once(5) ? [address] : []],
-      ...gateway === undefined ? {} : { gateways: this.#gatewayNames(gateway) },
-      ...hasHttp ? { http: [...delegating, this.#httpRoute()] } : {},
-      ...chance.once(2) ? { tcp: [{ match: [{ port: tcp }], route: this.#route(tcp) }] } : {},
-      ...hasTls ? { tls: [{ match: tlsMatch, route: this.#route(tls) }] } : {},
-      ...this.#exportTo(),
-    }, { namespace: this.#ruleNamespace() });
+    const root = this.#object(
+      "VirtualService",
+      {
+        hosts: [host, ...chance.once(5) ? [address] : []],
+        ...gateway === undefined ? {} : { gateways: this.#gatewayNames(gateway) },
+        ...hasHttp ? { http: [...delegating, this.#httpRoute()] } : {},
+        ...chance.once(2) ? { tcp: [{ match: [{ port: tcp }], route: this.#route(tcp) }] } : {},
+        ...hasTls ? { tls: [{ match: tlsMatch, route: this.#route(tls) }] } : {},
+        ...this.#exportTo(),
+      },
+      { namespace: this.#ruleNamespace() },
+    );
     return delegate === undefined ? [root] : [root, delegate];
   }
 

@@ -151,10 +151,12 @@ async function finishStream(
   }
   const trailers = toMetadata(asked?.responseTrailers);
   if (asked?.error === undefined) call.end(trailers);
-  else {call.emit(
+  else {
+    call.emit(
       "error",
       toStatus(asked.error, sent === 0 ? infoOf(call, requests) : undefined, trailers),
-    );}
+    );
+  }
 }
 
 function infoOf(call: AnyCall, requests: readonly Any[]): RequestInfo {

@@ -26,11 +26,14 @@ export const GATEWAY = {
   metadata: { name: "gateway", namespace: OTHER_NAMESPACE },
   spec: {
     selector: { app: "router" },
-    servers: [{ port: { name: "http", number: 8080, protocol: "HTTP" }, hosts: ["*"] }, {
-      port: { name: "tls", number: 15_443, protocol: "TLS" },
-      hosts: ["*.local"],
-      tls: { mode: "AUTO_PASSTHROUGH" },
-    }],
+    servers: [
+      { port: { name: "http", number: 8080, protocol: "HTTP" }, hosts: ["*"] },
+      {
+        port: { name: "tls", number: 15_443, protocol: "TLS" },
+        hosts: ["*.local"],
+        tls: { mode: "AUTO_PASSTHROUGH" },
+      },
+    ],
   },
 };
 

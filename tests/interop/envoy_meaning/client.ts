@@ -123,13 +123,16 @@ function sendHttp2(
 ): void {
   const session = http2.connect("http://unused", { createConnection: () => socket });
   session.on("error", () => resolve("closed"));
-  const stream = session.request({
-    ":method": method,
-    ":authority": authority,
-    ":path": path,
-    [ID_HEADER]: id,
-    ...Object.fromEntries(headers),
-  }, { endStream: true });
+  const stream = session.request(
+    {
+      ":method": method,
+      ":authority": authority,
+      ":path": path,
+      [ID_HEADER]: id,
+      ...Object.fromEntries(headers),
+    },
+    { endStream: true },
+  );
   stream.on("error", () => resolve("closed"));
   stream.on("response", (head) => {
     const pairs = Object.entries(head).map(([name, value]) => [name, String(value)] as const);

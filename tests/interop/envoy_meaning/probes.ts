@@ -42,10 +42,10 @@ export function probesOf(one: Case): Probe[] {
   const routes = ofKind(one, "VirtualService").flatMap(({ spec }) => spec.http ?? []);
   const changes = routes.flatMap(({ match = [] }) => match).flatMap(aroundMatch);
   if (routes.some(({ corsPolicy }) => corsPolicy !== undefined)) {
-    const headers = [["origin", "https://app.test"], [
-      "access-control-request-method",
-      "PUT",
-    ]] as const;
+    const headers = [
+      ["origin", "https://app.test"],
+      ["access-control-request-method", "PUT"],
+    ] as const;
     changes.push({ headers }, { headers, method: "OPTIONS" });
   }
   const targets = targetsOf(one);

@@ -154,10 +154,10 @@ export class Route {
       const reported = blocked.filter((one) => this.middle || !one.startsWith("held"));
       const actual = await this.content();
       observe(actual);
-      assertEquals({ content: actual, blocked: await this.blocked() }, {
-        content,
-        blocked: reported.toSorted(),
-      });
+      assertEquals(
+        { content: actual, blocked: await this.blocked() },
+        { content, blocked: reported.toSorted() },
+      );
       assertEquals(synced, blocked.length === 0, JSON.stringify(waitingFor));
       return peers + sinks > 0 &&
         !waitingFor.some(({ kind, message }) => kind === "config" || /not connected/.test(message));

@@ -110,10 +110,7 @@ export const ACCESS: Scenarios = {
     const proxy = await tinyproxy(s.folder, s.kube.port);
     s.stack.use(proxy.process);
     const env = { HTTPS_PROXY: `http://edge:secret@127.0.0.1:${proxy.port}` };
-    const edge = await s.start({ services: s.services({ a: A }) }, {
-      ...processLaunch(),
-      env,
-    });
+    const edge = await s.start({ services: s.services({ a: A }) }, { ...processLaunch(), env });
     await edge.synced();
     assertEquals(await s.entries(), { a: A });
     assert(!(await proxy.requests()).includes("CONNECT 127.0.0.1"));

@@ -25,9 +25,11 @@ export const CHECK: Scenarios = {
     await until("readiness", async () => (await replica.running.get("/readyz")).status === 200);
     const sink = await s.sink();
     const expect = (services: Config[], direct: RegExp, replicated: RegExp = direct) =>
-      assertCases(s.folder, { direct: [sink, direct], replica: [replica.sink, replicated] }, {
-        services,
-      });
+      assertCases(
+        s.folder,
+        { direct: [sink, direct], replica: [replica.sink, replicated] },
+        { services },
+      );
     const passes = /^(?!.*(?:serving|endpoints):)/;
     const before = (await s.writes()).length;
     await expect(s.services({ a: A }), passes);
@@ -68,33 +70,37 @@ export const CHECK: Scenarios = {
     const at = (server: string) => s.sink({ cluster: { server } });
     const through = (password: string, port = proxy.port) =>
       s.sink({ cluster: { "proxy-url": `http://edge:${password}@127.0.0.1:${port}` } });
-    const output = await assertCases(s.folder, {
-      works: [await s.sink(), new RegExp(`${CONNECTS} crds permissions; unverified namespaces`)],
-      proxied: [await through("secret"), /^kubeconfig dns proxy tcp tls .* permissions;/],
-      noFile: [{ kubernetes: { kubeconfig: "none" } }, /^; failed kubeconfig: .*none /],
-      context: [
-        await s.sink({}, { context: "prod" }),
-        /failed kubeconfig: .*its contexts: test =>/,
-      ],
-      refused: [await at(`https://127.0.0.1:${freePort()}`), /dns; failed tcp: .*ECONNREFUSED/],
-      noProxy: [await through("secret", freePort()), /dns; failed proxy: .* => start the proxy/],
-      password: [await through("hunter2"), /dns; failed proxy: .* => .*password/],
-      plaintext: [
-        await at(`https://127.0.0.1:${web.addr.port}`),
-        /tcp; failed tls: .*not speak TLS/,
-      ],
-      web: [await at(`http://127.0.0.1:${web.addr.port}`), /tcp; failed protocol: .*not JSON/],
-      http: [await at(`http://127.0.0.1:${s.kube.port}`), /tcp; failed tls: .* => use https/],
-      ca: [
-        await s.sink({ cluster: { "certificate-authority-data": btoa(otherCa.cert) } }),
-        /tcp; failed tls: .*unknown CA => set `certificate-authority`/,
-      ],
-      token: [
-        await s.sink({ user: { token: "hunter3" } }),
-        /tls; failed authentication: .* => renew/,
-      ],
-      anonymous: [await s.sink({ user: {} }), /tls; failed authentication: /],
-    }, { services: s.services({ a: A }) });
+    const output = await assertCases(
+      s.folder,
+      {
+        works: [await s.sink(), new RegExp(`${CONNECTS} crds permissions; unverified namespaces`)],
+        proxied: [await through("secret"), /^kubeconfig dns proxy tcp tls .* permissions;/],
+        noFile: [{ kubernetes: { kubeconfig: "none" } }, /^; failed kubeconfig: .*none /],
+        context: [
+          await s.sink({}, { context: "prod" }),
+          /failed kubeconfig: .*its contexts: test =>/,
+        ],
+        refused: [await at(`https://127.0.0.1:${freePort()}`), /dns; failed tcp: .*ECONNREFUSED/],
+        noProxy: [await through("secret", freePort()), /dns; failed proxy: .* => start the proxy/],
+        password: [await through("hunter2"), /dns; failed proxy: .* => .*password/],
+        plaintext: [
+          await at(`https://127.0.0.1:${web.addr.port}`),
+          /tcp; failed tls: .*not speak TLS/,
+        ],
+        web: [await at(`http://127.0.0.1:${web.addr.port}`), /tcp; failed protocol: .*not JSON/],
+        http: [await at(`http://127.0.0.1:${s.kube.port}`), /tcp; failed tls: .* => use https/],
+        ca: [
+          await s.sink({ cluster: { "certificate-authority-data": btoa(otherCa.cert) } }),
+          /tcp; failed tls: .*unknown CA => set `certificate-authority`/,
+        ],
+        token: [
+          await s.sink({ user: { token: "hunter3" } }),
+          /tls; failed authentication: .* => renew/,
+        ],
+        anonymous: [await s.sink({ user: {} }), /tls; failed authentication: /],
+      },
+      { services: s.services({ a: A }) },
+    );
     assert(!output.includes("hunter"));
     await assertNoWrites(s);
   },
@@ -106,23 +112,31 @@ export const CHECK: Scenarios = {
     const sink = await s.limitedSink();
     const services = s.services({ a: A });
     await grant(entryRule(["list", "watch", "create"]), s.name);
-    await assertCases(s.folder, {
-      verbs: [sink, /failed permissions: may not patch or delete serviceentries.* => grant/],
-      outside: [
-        await s.limitedSink({ namespaces: ["other"] }),
-        new RegExp(`failed namespaces: .*${s.name}, outside kubernetes.namespaces`),
-      ],
-    }, { services });
+    await assertCases(
+      s.folder,
+      {
+        verbs: [sink, /failed permissions: may not patch or delete serviceentries.* => grant/],
+        outside: [
+          await s.limitedSink({ namespaces: ["other"] }),
+          new RegExp(`failed namespaces: .*${s.name}, outside kubernetes.namespaces`),
+        ],
+      },
+      { services },
+    );
     await grant(entryRule(), s.name);
     await grant({ apiGroups: [""], resources: ["namespaces"], verbs: ["get"] });
     const complete = new RegExp(`${CONNECTS} crds namespaces permissions$`);
     await assertCases(s.folder, { works: [sink, complete] }, { services });
-    await assertCases(s.folder, {
-      absent: [
-        sink,
-        /no namespace absent => as an admin.* run: kubectl create namespace absent$/,
-      ],
-    }, { services: s.services({ a: A }, { namespace: "absent" }) });
+    await assertCases(
+      s.folder,
+      {
+        absent: [
+          sink,
+          /no namespace absent => as an admin.* run: kubectl create namespace absent$/,
+        ],
+      },
+      { services: s.services({ a: A }, { namespace: "absent" }) },
+    );
     const replica = { receive: { address: `127.0.0.1:${freePort()}` } };
     await assertCases(
       s.folder,
@@ -154,10 +168,14 @@ export const CHECK: Scenarios = {
       "the replica is ready",
       async () => (await replica.running.get("/readyz")).status === 200,
     );
-    await assertCases(s.folder, {
-      replica: [replica.sink, /^dns tcp authorization protocol permissions$/],
-      broken: [broken.sink, /failed protocol: .*cannot write to its cluster.* => repair/],
-    }, { services: s.services({ a: A }) });
+    await assertCases(
+      s.folder,
+      {
+        replica: [replica.sink, /^dns tcp authorization protocol permissions$/],
+        broken: [broken.sink, /failed protocol: .*cannot write to its cluster.* => repair/],
+      },
+      { services: s.services({ a: A }) },
+    );
     const leases = (await s.kube.writes(s.name)).filter(({ uri }) => !uri.includes("dryRun"));
     assertEquals(leases, []);
   },

@@ -10,9 +10,10 @@ export const PRUNING: Scenarios = {
     const lab = await s.namespace("lab");
     const endpoints = [{ address: A, labels: { version: "v1" } }];
     const routed = s.service("d", A, { namespace: lab, endpoints, split: { v1: 100 } });
-    const edge = await s.edge({ a: A, b: A, c: A }, {
-      services: [...s.services({ a: A, b: A, c: A }), routed],
-    });
+    const edge = await s.edge(
+      { a: A, b: A, c: A },
+      { services: [...s.services({ a: A, b: A, c: A }), routed] },
+    );
     await edge.stop();
     await edge.write({ services: [...s.services({ a: A, b: A }), routed] });
     await (await edge.start()).synced();

@@ -89,10 +89,10 @@ export const ROLLOUT: Scenarios = {
     s,
   ) {
     const peer = await s.receiver("peer", { sinks: [] });
-    const edge = await s.edge({ a: A }, {
-      sinks: [await s.sink(), peer.sink],
-      push: { rollback: "auto" },
-    });
+    const edge = await s.edge(
+      { a: A },
+      { sinks: [await s.sink(), peer.sink], push: { rollback: "auto" } },
+    );
     const allow = await s.banAddress(B);
     await edge.edit({ services: s.services({ a: C, bad: B, good: A }) });
     await edge.expect("rolled back", async () => (await firstWave(edge)).parked?.rolledBack);
@@ -156,14 +156,17 @@ export const ROLLOUT: Scenarios = {
 
   async "a peer filter selects the objects, and the guard checks a narrower one"(s) {
     const only = (labels: Config) => ({ peers: [{ match: { sink: "cluster" }, labels }] });
-    const edge = await s.edge({ ...many(24), core: A }, {
-      services: [
-        ...s.services(many(24), { labels: { mesh: "yes" } }),
-        s.service("core", A, { labels: { mesh: "yes", core: "yes" } }),
-        s.service("private"),
-      ],
-      ...only({ mesh: "yes" }),
-    });
+    const edge = await s.edge(
+      { ...many(24), core: A },
+      {
+        services: [
+          ...s.services(many(24), { labels: { mesh: "yes" } }),
+          s.service("core", A, { labels: { mesh: "yes", core: "yes" } }),
+          s.service("private"),
+        ],
+        ...only({ mesh: "yes" }),
+      },
+    );
     await edge.edit(only({ core: "yes" }));
     const { id, removes } = await edge.held();
     assertEquals([removes, await s.entries()], [24, { ...many(24), core: A }]);

@@ -304,13 +304,17 @@ const SLOW: Scenarios = {
     };
     const workload = { address: "127.0.0.1", ports: { http } };
     await write("WorkloadEntry", { app: "vm" }, workload);
-    await write("ServiceEntry", {}, {
-      hosts: [s.host("vm")],
-      ports: [{ number: 80, name: "http", protocol: "HTTP" }],
-      resolution: "STATIC",
-      location: "MESH_INTERNAL",
-      workloadSelector: { labels: { app: "vm" } },
-    });
+    await write(
+      "ServiceEntry",
+      {},
+      {
+        hosts: [s.host("vm")],
+        ports: [{ number: 80, name: "http", protocol: "HTTP" }],
+        resolution: "STATIC",
+        location: "MESH_INTERNAL",
+        workloadSelector: { labels: { app: "vm" } },
+      },
+    );
     await site.edit({ include: ["WorkloadEntry.yaml", "ServiceEntry.yaml"] });
     await reaches("vm", "x", "y");
     site.balancer.moveTo({ config: one });

@@ -59,12 +59,17 @@ export interface ProviderSpec {
 /** Starts a provider and waits until it accepts calls. */
 export async function startProvider(spec: ProviderSpec): Promise<Dubbo> {
   const { peer, name, application, host, port, protocol = "tri", metadata, registry } = spec;
-  return await Dubbo.start(`Dubbo provider ${name}`, "interop.Provider", {
-    ...{ name, application, host, port: String(port), protocol },
-    ...spec.words,
-    ...(metadata === undefined ? {} : { metadata: String(metadata) }),
-    ...(registry === undefined ? {} : { registry }),
-  }, { peer, env: { DUBBO_IP_TO_BIND: host } }); // also applies to the metadata service
+  return await Dubbo.start(
+    `Dubbo provider ${name}`,
+    "interop.Provider",
+    {
+      ...{ name, application, host, port: String(port), protocol },
+      ...spec.words,
+      ...(metadata === undefined ? {} : { metadata: String(metadata) }),
+      ...(registry === undefined ? {} : { registry }),
+    },
+    { peer, env: { DUBBO_IP_TO_BIND: host } },
+  ); // also applies to the metadata service
 }
 
 export interface ConsumerSpec {

@@ -37,9 +37,10 @@ export async function fakeNacos(
   const server = new PushServer({ now });
   // Plain grpc-js calls, because a stream of Pinnace's would list its features.
   const serve = (path: string, onRequest: (call: RawCall, bytes: Uint8Array) => void) =>
-    server.addService({ [path]: rawMethod(path, true) }, {
-      [path]: (call: RawCall) => call.on("data", (bytes) => onRequest(call, bytes)),
-    });
+    server.addService(
+      { [path]: rawMethod(path, true) },
+      { [path]: (call: RawCall) => call.on("data", (bytes) => onRequest(call, bytes)) },
+    );
   serve(ADS_PATHS.sotw, (call, bytes) => {
     const { typeUrl, responseNonce } = discoveryRequestCodec.decode(bytes);
     if (responseNonce !== "") return;

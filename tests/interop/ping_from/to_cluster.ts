@@ -53,23 +53,28 @@ function moving(move: Move, more: Partial<Case> = {}): Case {
 
 export const MOVES: Cases = {
   "move-half": moving({ share: 50 }),
-  "move-tcp-none": moving({ share: 0, protocol: "TCP", name: "tcp", hasPods: false }, {
-    caller: "sidecar",
-  }),
-  "move-done": moving({ share: 100 }, {
-    change: (s) => s.blue.stop(),
-    warning: /lower `toCluster`/,
-  }),
-  "move-without-pods": moving({ share: 50, hasPods: false }, {
-    warning: /the machines take the pods' 50%/,
-  }),
-  "move-pods-fail": moving({ share: 50 }, {
-    change(s) {
-      s.green.status = 503;
+  "move-tcp-none": moving(
+    { share: 0, protocol: "TCP", name: "tcp", hasPods: false },
+    { caller: "sidecar" },
+  ),
+  "move-done": moving(
+    { share: 100 },
+    { change: (s) => s.blue.stop(), warning: /lower `toCluster`/ },
+  ),
+  "move-without-pods": moving(
+    { share: 50, hasPods: false },
+    { warning: /the machines take the pods' 50%/ },
+  ),
+  "move-pods-fail": moving(
+    { share: 50 },
+    {
+      change(s) {
+        s.green.status = 503;
+      },
+      load: ["/"],
+      breaks: both(/none has succeeded; that is the share of 50% to the Kubernetes Service/),
     },
-    load: ["/"],
-    breaks: both(/none has succeeded; that is the share of 50% to the Kubernetes Service/),
-  }),
+  ),
 };
 
 /** These keep `status --wait` failing. */

@@ -327,12 +327,10 @@ export const FILE_SD: Inventory = {
     ],
     [
       "one job in several entries",
-      targets(["node_exporter", "[2001:db8::1]:9100"], [
-        "node_exporter",
-        "a.lan:1",
-        "a.lan:2",
-        "a.lan:2",
-      ]),
+      targets(
+        ["node_exporter", "[2001:db8::1]:9100"],
+        ["node_exporter", "a.lan:1", "a.lan:2", "a.lan:2"],
+      ),
       ["2001:db8::1 9100", "a.lan 1", "a.lan 2"].map((target) => `node-exporter 80/HTTP ${target}`),
     ],
     ["a missing file", undefined, /No such file.*file_sd\.json/],

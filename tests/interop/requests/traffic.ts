@@ -64,9 +64,11 @@ async function send(client: Deno.HttpClient, request: Request, timeout: number):
     });
     const text = await response.text();
     if (response.ok && ANSWERS[request.host].includes(text)) request.answer = text;
-    else {request.error = `${response.status} ${
+    else {
+      request.error = `${response.status} ${
         text.replace(/^upstream connect error.*reset reason: /, "")
-      }`;}
+      }`;
+    }
   } catch (error) {
     request.error = now() - request.sent >= timeout ? "timeout" : errorMessage(error);
   }

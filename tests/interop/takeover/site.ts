@@ -181,12 +181,10 @@ export class Site<E extends Edge> {
     }, { every: 500 });
     await until("the fleet is ok", async () => {
       const { state, machine, standby: waiting, problems } = await this.#inFleet();
-      assertEquals([state, machine, waiting?.machine, problems], [
-        "ok",
-        active.name,
-        standby.name,
-        [],
-      ]);
+      assertEquals(
+        [state, machine, waiting?.machine, problems],
+        ["ok", active.name, standby.name, []],
+      );
       return true;
     }, { every: 500 });
   }

@@ -20,11 +20,14 @@ const ALLOW_TILLS = { name: "tills", action: "ALLOW", callers: ["tills"] } as co
 const DENY_TILLS = { ...ALLOW_TILLS, action: "DENY" } as const;
 
 export const GENERAL_CASES: Cases = {
-  "a split switches to another version": on([SINGLE, REPLICA, EDGE], [
-    { do: "edit", site: "a", endpoints: TWO_VERSIONS, split: { v1: 100 } },
-    { do: "edit", site: "a", split: { v2: 100 } },
-    { do: "edit", site: "a", endpoints: { a3: "v3" }, split: "all" },
-  ]),
+  "a split switches to another version": on(
+    [SINGLE, REPLICA, EDGE],
+    [
+      { do: "edit", site: "a", endpoints: TWO_VERSIONS, split: { v1: 100 } },
+      { do: "edit", site: "a", split: { v2: 100 } },
+      { do: "edit", site: "a", endpoints: { a3: "v3" }, split: "all" },
+    ],
+  ),
   "a shared host gets a locality beside a priority": on(confined(MERGING), [
     { do: "edit", site: "a", resolution: "DNS", balancing: "priority" },
     { do: "edit", site: "b", resolution: "DNS", balancing: "localities" },
@@ -123,11 +126,14 @@ export const GENERAL_CASES: Cases = {
     },
     { do: "forget", site: "a" },
   ]),
-  "a split changes while the rename of its entry is blocked": on([...RECEIVERS, EDGE], [
-    { do: "edit", site: "a", split: "all", rulesName: "rules" },
-    { do: "edit", site: "a", name: "taken", hosts: ["pos", "bank"] },
-    { do: "edit", site: "a", endpoints: { a2: "v2" } },
-  ]).map((one) => ({ ...one, isConfined: one.route !== "edge" })),
+  "a split changes while the rename of its entry is blocked": on(
+    [...RECEIVERS, EDGE],
+    [
+      { do: "edit", site: "a", split: "all", rulesName: "rules" },
+      { do: "edit", site: "a", name: "taken", hosts: ["pos", "bank"] },
+      { do: "edit", site: "a", endpoints: { a2: "v2" } },
+    ],
+  ).map((one) => ({ ...one, isConfined: one.route !== "edge" })),
   "two entries that lose conflicts exceed the quota together": on(SEPARATE, [
     { do: "grant", quota: 3 },
     { do: "edit", site: "b", endpoints: TWO_VERSIONS },
@@ -135,42 +141,54 @@ export const GENERAL_CASES: Cases = {
     { do: "edit", site: "a", service: 2, endpoints: { a3: "v1", a4: "v2" }, split: "all" },
     { do: "edit", site: "b", name: "till" },
   ]),
-  "a rename's new rule cannot be written": on([EDGE], [
-    { do: "edit", site: "a", split: "all" },
-    { do: "refuse", kind: "DestinationRule" },
-    { do: "edit", site: "a", name: "new" },
-  ]),
-  "a rename's new entry cannot be written": on([REPLICA, MERGING[1]!, EDGE], [
-    { do: "edit", site: "a", split: "all" },
-    { do: "refuse", kind: "ServiceEntry" },
-    { do: "edit", site: "a", name: "new" },
-  ]),
-  "a denied caller moves to a narrower policy": on([REPLICA, EDGE], [
-    { do: "secure", site: "a", policies: [{ ...DENY_TILLS, callers: ["guests"] }] },
-    {
-      do: "secure",
-      site: "a",
-      policies: [DENY_TILLS, { ...DENY_TILLS, name: "u", app: "pos", callers: ["guests"] }],
-    },
-  ]),
-  "two policies swap the callers that they deny": on([REPLICA, EDGE], [
-    {
+  "a rename's new rule cannot be written": on(
+    [EDGE],
+    [
+      { do: "edit", site: "a", split: "all" },
+      { do: "refuse", kind: "DestinationRule" },
+      { do: "edit", site: "a", name: "new" },
+    ],
+  ),
+  "a rename's new entry cannot be written": on(
+    [REPLICA, MERGING[1]!, EDGE],
+    [
+      { do: "edit", site: "a", split: "all" },
+      { do: "refuse", kind: "ServiceEntry" },
+      { do: "edit", site: "a", name: "new" },
+    ],
+  ),
+  "a denied caller moves to a narrower policy": on(
+    [REPLICA, EDGE],
+    [
+      { do: "secure", site: "a", policies: [{ ...DENY_TILLS, callers: ["guests"] }] },
+      {
+        do: "secure",
+        site: "a",
+        policies: [DENY_TILLS, { ...DENY_TILLS, name: "u", app: "pos", callers: ["guests"] }],
+      },
+    ],
+  ),
+  "two policies swap the callers that they deny": on(
+    [REPLICA, EDGE],
+    [{
       do: "secure",
       site: "a",
       policies: [DENY_TILLS, { ...DENY_TILLS, name: "u", callers: ["guests"] }],
-    },
-    {
+    }, {
       do: "secure",
       site: "a",
       policies: [{ ...DENY_TILLS, callers: ["guests"] }, { ...DENY_TILLS, name: "u" }],
-    },
-  ]),
-  "a denial moves to a new policy": on([REPLICA, EDGE], [
-    { do: "secure", site: "a", policies: [{ ...ALLOW_TILLS, action: "DENY" }] },
-    {
-      do: "secure",
-      site: "a",
-      policies: [ALLOW_TILLS, { ...ALLOW_TILLS, name: "u", action: "DENY" }],
-    },
-  ]),
+    }],
+  ),
+  "a denial moves to a new policy": on(
+    [REPLICA, EDGE],
+    [
+      { do: "secure", site: "a", policies: [{ ...ALLOW_TILLS, action: "DENY" }] },
+      {
+        do: "secure",
+        site: "a",
+        policies: [ALLOW_TILLS, { ...ALLOW_TILLS, name: "u", action: "DENY" }],
+      },
+    ],
+  ),
 };

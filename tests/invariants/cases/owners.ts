@@ -173,14 +173,17 @@ export const OWNER_CASES: Cases = {
   ]),
   "the name that a rename waits for becomes free": [
     ...(["none", "all"] as const).flatMap((split) =>
-      on([SINGLE], [
-        { do: "edit", site: "a", hosts: ["till"], name: "till", split },
-        { do: "edit", site: "b", split },
-        { do: "edit", site: "b", name: "till" },
-        { do: "disconnect", site: "b" },
-        { do: "remove", site: "a" },
-        { do: "connect", site: "b" },
-      ])
+      on(
+        [SINGLE],
+        [
+          { do: "edit", site: "a", hosts: ["till"], name: "till", split },
+          { do: "edit", site: "b", split },
+          { do: "edit", site: "b", name: "till" },
+          { do: "disconnect", site: "b" },
+          { do: "remove", site: "a" },
+          { do: "connect", site: "b" },
+        ],
+      )
     ),
     ...on(confined([SINGLE]), [
       { do: "edit", site: "a", name: "pos-a" },
@@ -204,15 +207,18 @@ export const OWNER_CASES: Cases = {
       { do: "edit", site: "b", endpoints: { b1: "v1" } },
     ],
   ),
-  "a refused rename of a shared entry has left an endpoint twice": on([{
-    ...REPLICA,
-    merges: true,
-  }], [
-    { do: "edit", site: "a", split: "all" },
-    { do: "edit", site: "a", endpoints: { z4: "v1", a2: "v2" } },
-    { do: "edit", site: "a", name: "new", split: "none" },
-    { do: "edit", site: "a", endpoints: { a2: "v2" } },
-  ]),
+  "a refused rename of a shared entry has left an endpoint twice": on(
+    [{
+      ...REPLICA,
+      merges: true,
+    }],
+    [
+      { do: "edit", site: "a", split: "all" },
+      { do: "edit", site: "a", endpoints: { z4: "v1", a2: "v2" } },
+      { do: "edit", site: "a", name: "new", split: "none" },
+      { do: "edit", site: "a", endpoints: { a2: "v2" } },
+    ],
+  ),
   "the loser of a host has the rules of an owner that leaves": (["forget", "remove"] as const)
     .flatMap((leaving) =>
       on(SEPARATE, [
@@ -636,19 +642,22 @@ export const OWNER_CASES: Cases = {
     { do: "remove", site: "a", wait: 300 },
     { do: "remove", site: "b" },
   ]),
-  "the name that a shared entry's blocked rename gives up is used again": on([{
-    ...REPLICA,
-    merges: true,
-  }], [
-    { do: "edit", site: "b", split: "all" },
-    { do: "copy", site: "c", from: "b" },
-    { do: "edit", site: "a" },
-    { do: "edit", site: "c", endpoints: { b2: "v2" }, name: "till" },
-    { do: "refuse", kind: "WorkloadEntry" },
-    { do: "remove", site: "b" },
-    { do: "edit", site: "c", name: "pos", endpoints: { b1: "v1" } },
-    { do: "edit", site: "c", service: 2 },
-  ]),
+  "the name that a shared entry's blocked rename gives up is used again": on(
+    [{
+      ...REPLICA,
+      merges: true,
+    }],
+    [
+      { do: "edit", site: "b", split: "all" },
+      { do: "copy", site: "c", from: "b" },
+      { do: "edit", site: "a" },
+      { do: "edit", site: "c", endpoints: { b2: "v2" }, name: "till" },
+      { do: "refuse", kind: "WorkloadEntry" },
+      { do: "remove", site: "b" },
+      { do: "edit", site: "c", name: "pos", endpoints: { b1: "v1" } },
+      { do: "edit", site: "c", service: 2 },
+    ],
+  ),
   "a member's blocked rule had the host that it has left": on(MERGING, [
     { do: "edit", site: "c", name: "pos-c", resolution: "DNS", balancing: "priority" },
     { do: "edit", site: "a", service: 2, hosts: ["cam"], resolution: "DNS" },
@@ -691,19 +700,22 @@ export const OWNER_CASES: Cases = {
     { do: "remove", site: "b" },
     { do: "edit", site: "a", name: "fixed-a1" },
   ]),
-  "two sites wait for each other's names, and one edit has a new host": on([SINGLE], [
-    {
-      do: "edit",
-      site: "c",
-      endpoints: { c1: "v1", c2: "v2" },
-      name: "pos-c",
-      rulesName: "rules-1",
-      hosts: ["till"],
-    },
-    { do: "edit", site: "a", split: "all", rulesName: "rules-1" },
-    { do: "edit", site: "c", hosts: ["cam"], split: { v2: 20, v1: 80 } },
-    { do: "copy", site: "a", from: "c" },
-  ]),
+  "two sites wait for each other's names, and one edit has a new host": on(
+    [SINGLE],
+    [
+      {
+        do: "edit",
+        site: "c",
+        endpoints: { c1: "v1", c2: "v2" },
+        name: "pos-c",
+        rulesName: "rules-1",
+        hosts: ["till"],
+      },
+      { do: "edit", site: "a", split: "all", rulesName: "rules-1" },
+      { do: "edit", site: "c", hosts: ["cam"], split: { v2: 20, v1: 80 } },
+      { do: "copy", site: "a", from: "c" },
+    ],
+  ),
   "an heir leaves before a refused rule has passed to it": on(MERGING, [
     { do: "edit", site: "b", split: "all" },
     { do: "copy", site: "a", from: "b" },

@@ -31,30 +31,45 @@ export const STAGE_CASES: Cases = {
     { do: "grant", quota: 3 },
     { do: "edit", site: "a", endpoints: { "a2:9001": "v1", a1: "v3" } },
   ]),
-  "a quota is lowered during a stage": on([REPLICA], [
-    { do: "edit", site: "a", endpoints: { a1: "v1", a2: "v2" }, split: "all" },
-    { do: "edit", site: "b", endpoints: { b1: "v1", b2: "v2" } },
-    { do: "copy", site: "a", from: "b", wait: 0 },
-    { do: "grant", quota: 3 },
-  ]),
-  "a second edit wants the room of a stage": on([REPLICA], [
-    { do: "grant", quota: 3 },
-    { do: "edit", site: "a", endpoints: { a1: "v1", a2: "v1" }, split: "all" },
-    { do: "edit", site: "a", endpoints: { a3: "v2", a4: "v2" }, wait: 1000 },
-    { do: "edit", site: "a", endpoints: { a5: "v2", a6: "v2", a7: "v2", a8: "v2" } },
-  ]),
-  "instances on one address move to another port": on([EDGE, REPLICA], [
-    { do: "edit", site: "a", endpoints: { a1: "v1", a2: "v2", "a1:9001": "v1" }, split: "all" },
-    { do: "edit", site: "a", endpoints: { a2: "v3" }, port: 8080 },
-  ]),
-  "a rule moves to another host of its service": on([SINGLE, REPLICA, EDGE], [
-    { do: "edit", site: "a", split: "all" },
-    { do: "edit", site: "a", endpoints: { a6: "v3" }, hosts: ["cam", "pos"] },
-  ]),
-  "a heavy endpoint moves to another port": on([EDGE], [
-    { do: "edit", site: "a", service: 2, split: "all", isHeavy: true },
-    { do: "edit", site: "a", service: 2, port: 8080, split: "none" },
-  ]),
+  "a quota is lowered during a stage": on(
+    [REPLICA],
+    [
+      { do: "edit", site: "a", endpoints: { a1: "v1", a2: "v2" }, split: "all" },
+      { do: "edit", site: "b", endpoints: { b1: "v1", b2: "v2" } },
+      { do: "copy", site: "a", from: "b", wait: 0 },
+      { do: "grant", quota: 3 },
+    ],
+  ),
+  "a second edit wants the room of a stage": on(
+    [REPLICA],
+    [
+      { do: "grant", quota: 3 },
+      { do: "edit", site: "a", endpoints: { a1: "v1", a2: "v1" }, split: "all" },
+      { do: "edit", site: "a", endpoints: { a3: "v2", a4: "v2" }, wait: 1000 },
+      { do: "edit", site: "a", endpoints: { a5: "v2", a6: "v2", a7: "v2", a8: "v2" } },
+    ],
+  ),
+  "instances on one address move to another port": on(
+    [EDGE, REPLICA],
+    [
+      { do: "edit", site: "a", endpoints: { a1: "v1", a2: "v2", "a1:9001": "v1" }, split: "all" },
+      { do: "edit", site: "a", endpoints: { a2: "v3" }, port: 8080 },
+    ],
+  ),
+  "a rule moves to another host of its service": on(
+    [SINGLE, REPLICA, EDGE],
+    [
+      { do: "edit", site: "a", split: "all" },
+      { do: "edit", site: "a", endpoints: { a6: "v3" }, hosts: ["cam", "pos"] },
+    ],
+  ),
+  "a heavy endpoint moves to another port": on(
+    [EDGE],
+    [
+      { do: "edit", site: "a", service: 2, split: "all", isHeavy: true },
+      { do: "edit", site: "a", service: 2, port: 8080, split: "none" },
+    ],
+  ),
   "a host is first shared during an edit of its route": on(MERGING, [
     { do: "edit", site: "c", endpoints: { c2: "v2" }, split: "all" },
     { do: "edit", site: "c", port: 8080 },
@@ -122,19 +137,25 @@ export const STAGE_CASES: Cases = {
     },
     { do: "edit", site: "a", hosts: ["bank"], name: "new" },
   ]),
-  "the cluster cannot store a temporary route": on([EDGE, REPLICA], [
-    { do: "edit", site: "a", endpoints: { a2: "v2" }, split: "all" },
-    { do: "refuse", kind: "VirtualService" },
-    { do: "edit", site: "a", endpoints: { a1: "v2" }, split: "none" },
-    { do: "edit", site: "a", endpoints: { a3: "v3" } },
-    { do: "accept" },
-  ]),
-  "another kind fails when a blocked rename could continue": on([EDGE, REPLICA], [
-    { do: "edit", site: "a", split: "all" },
-    { do: "refuse", kind: "VirtualService" },
-    { do: "edit", site: "a", name: "till" },
-    { do: "refuse", kind: "DestinationRule" },
-  ]),
+  "the cluster cannot store a temporary route": on(
+    [EDGE, REPLICA],
+    [
+      { do: "edit", site: "a", endpoints: { a2: "v2" }, split: "all" },
+      { do: "refuse", kind: "VirtualService" },
+      { do: "edit", site: "a", endpoints: { a1: "v2" }, split: "none" },
+      { do: "edit", site: "a", endpoints: { a3: "v3" } },
+      { do: "accept" },
+    ],
+  ),
+  "another kind fails when a blocked rename could continue": on(
+    [EDGE, REPLICA],
+    [
+      { do: "edit", site: "a", split: "all" },
+      { do: "refuse", kind: "VirtualService" },
+      { do: "edit", site: "a", name: "till" },
+      { do: "refuse", kind: "DestinationRule" },
+    ],
+  ),
   "a renamed service relabels an endpoint while the other site leaves": on(MERGING, [
     { do: "edit", site: "b" },
     { do: "edit", site: "a", endpoints: { a2: "v2" }, split: "all" },
@@ -142,18 +163,21 @@ export const STAGE_CASES: Cases = {
     { do: "edit", site: "b", name: "till", endpoints: { a2: "v3" }, wait: 300 },
     { do: "forget", site: "a" },
   ]),
-  "a rule's move to another host is undone during its stages": on([SINGLE, EDGE], [
-    {
-      do: "edit",
-      site: "a",
-      split: "all",
-      hosts: ["pos", "cam"],
-      endpoints: { a1: "v1", a2: "v2" },
-    },
-    { do: "edit", site: "a", hosts: ["cam", "pos"], endpoints: { a1: "v3" }, wait: 1500 },
-    { do: "restart", wait: 1500 },
-    { do: "edit", site: "a", hosts: ["pos", "cam"], endpoints: { a4: "v1" } },
-  ]),
+  "a rule's move to another host is undone during its stages": on(
+    [SINGLE, EDGE],
+    [
+      {
+        do: "edit",
+        site: "a",
+        split: "all",
+        hosts: ["pos", "cam"],
+        endpoints: { a1: "v1", a2: "v2" },
+      },
+      { do: "edit", site: "a", hosts: ["cam", "pos"], endpoints: { a1: "v3" }, wait: 1500 },
+      { do: "restart", wait: 1500 },
+      { do: "edit", site: "a", hosts: ["pos", "cam"], endpoints: { a4: "v1" } },
+    ],
+  ),
   "DNS endpoints get localities as their rule loses its priority": on(confined(RECEIVERS), [
     {
       do: "edit",
@@ -165,13 +189,16 @@ export const STAGE_CASES: Cases = {
     },
     { do: "edit", site: "b", balancing: "localities", endpoints: { b1: "v1" } },
   ]),
-  "a service leaves its host to a new one without a split": on([SINGLE, REPLICA, EDGE], [
-    { do: "edit", site: "a", endpoints: { a2: "v2" }, split: "all", hosts: ["till"] },
-    { do: "disconnect", site: "a" },
-    { do: "edit", site: "a", hosts: ["pos"] },
-    { do: "edit", site: "a", service: 2, endpoints: { a12: "v2" } },
-    { do: "connect", site: "a" },
-  ]),
+  "a service leaves its host to a new one without a split": on(
+    [SINGLE, REPLICA, EDGE],
+    [
+      { do: "edit", site: "a", endpoints: { a2: "v2" }, split: "all", hosts: ["till"] },
+      { do: "disconnect", site: "a" },
+      { do: "edit", site: "a", hosts: ["pos"] },
+      { do: "edit", site: "a", service: 2, endpoints: { a12: "v2" } },
+      { do: "connect", site: "a" },
+    ],
+  ),
   "an entry is renamed and relabelled while its rules keep their name": on(
     [SINGLE, REPLICA, EDGE],
     [
@@ -191,13 +218,16 @@ export const STAGE_CASES: Cases = {
     { do: "edit", site: "a", service: 2, endpoints: { a11: "v1", a12: "v2" } },
     { do: "edit", site: "a", name: "new", hosts: ["cam", "bank"] },
   ]),
-  "a service takes the old name of one whose rename is blocked": on([EDGE], [
-    { do: "edit", site: "a", service: 2, split: "all" },
-    { do: "edit", site: "a", name: "pos-a" },
-    { do: "edit", site: "a", name: "taken" },
-    { do: "edit", site: "a", service: 2, name: "pos-a" },
-    { do: "edit", site: "a", service: 2, endpoints: { a12: "v2" } },
-  ]),
+  "a service takes the old name of one whose rename is blocked": on(
+    [EDGE],
+    [
+      { do: "edit", site: "a", service: 2, split: "all" },
+      { do: "edit", site: "a", name: "pos-a" },
+      { do: "edit", site: "a", name: "taken" },
+      { do: "edit", site: "a", service: 2, name: "pos-a" },
+      { do: "edit", site: "a", service: 2, endpoints: { a12: "v2" } },
+    ],
+  ),
   "the owner of a shared host moves to a refused namespace with another version": on(
     confined(MERGING),
     [
@@ -207,11 +237,14 @@ export const STAGE_CASES: Cases = {
       { do: "edit", site: "a", endpoints: { a3: "v2" } },
     ],
   ),
-  "an edge restarts while the new half of a rename is rejected": on([EDGE], [
-    { do: "edit", site: "a", split: "all", isRouted: false },
-    { do: "edit", site: "a", name: "new", endpoints: { z3: "v2" } },
-    { do: "restart" },
-  ]),
+  "an edge restarts while the new half of a rename is rejected": on(
+    [EDGE],
+    [
+      { do: "edit", site: "a", split: "all", isRouted: false },
+      { do: "edit", site: "a", name: "new", endpoints: { z3: "v2" } },
+      { do: "restart" },
+    ],
+  ),
   "a DNS entry with localities is renamed and becomes static": on(
     confined([REPLICA, { ...REPLICA, merges: true }]),
     [
@@ -223,55 +256,63 @@ export const STAGE_CASES: Cases = {
     {
       do: "secure",
       site: "a",
-      policies: [{ name: "a-1", action: "DENY", callers: ["tills", "guests"] }, {
-        name: "a-3",
-        action: "ALLOW",
-        app: "pos",
-        callers: ["tills", "guests"],
-      }],
+      policies: [
+        { name: "a-1", action: "DENY", callers: ["tills", "guests"] },
+        { name: "a-3", action: "ALLOW", app: "pos", callers: ["tills", "guests"] },
+      ],
     },
     { do: "grow", site: "a" },
     { do: "shrink", site: "a" },
     {
       do: "secure",
       site: "a",
-      policies: [{ name: "a-2", action: "ALLOW", callers: ["ops", "guests"] }, {
-        name: "a-1",
-        action: "DENY",
-        app: "till",
-        callers: ["ops"],
-      }],
+      policies: [
+        { name: "a-2", action: "ALLOW", callers: ["ops", "guests"] },
+        { name: "a-1", action: "DENY", app: "till", callers: ["ops"] },
+      ],
     },
   ]),
-  "an endpoint is relabelled while the cluster refuses its rule": on([REPLICA, EDGE], [
-    { do: "edit", site: "b", endpoints: { b1: "v1", b2: "v2", "b1:9001": "v1" }, split: "all" },
-    { do: "refuse", kind: "DestinationRule" },
-    { do: "edit", site: "b", endpoints: { b2: "v1" } },
-  ]),
-  "a loser deletes its rule while the winner writes a route": on([REPLICA], [
-    {
-      do: "edit",
-      site: "c",
-      endpoints: { c1: "v1", c2: "v2" },
-      split: "all",
-      isRouted: false,
-      wait: 0,
-    },
-    { do: "edit", site: "b", endpoints: { b1: "v1", b2: "v2" }, split: "all" },
-  ]),
-  "a host's entry and route pass to different sites": on([REPLICA], [
-    { do: "edit", site: "a", split: "all" },
-    { do: "edit", site: "a", hosts: ["bank"] },
-    { do: "copy", site: "c", from: "a" },
-    { do: "edit", site: "a", service: 2 },
-    { do: "edit", site: "c", hosts: ["bank", "till"] },
-    { do: "edit", site: "b", hosts: ["bank"] },
-    { do: "remove", site: "a" },
-  ]),
-  "a route needs the endpoint that a refused entry relabels": on([EDGE], [
-    { do: "edit", site: "a", endpoints: { a1: "v1", a2: "v2", "a1:9001": "v1" }, split: "all" },
-    { do: "edit", site: "a", endpoints: { a2: "v3", z1: "v3" } },
-  ]),
+  "an endpoint is relabelled while the cluster refuses its rule": on(
+    [REPLICA, EDGE],
+    [
+      { do: "edit", site: "b", endpoints: { b1: "v1", b2: "v2", "b1:9001": "v1" }, split: "all" },
+      { do: "refuse", kind: "DestinationRule" },
+      { do: "edit", site: "b", endpoints: { b2: "v1" } },
+    ],
+  ),
+  "a loser deletes its rule while the winner writes a route": on(
+    [REPLICA],
+    [
+      {
+        do: "edit",
+        site: "c",
+        endpoints: { c1: "v1", c2: "v2" },
+        split: "all",
+        isRouted: false,
+        wait: 0,
+      },
+      { do: "edit", site: "b", endpoints: { b1: "v1", b2: "v2" }, split: "all" },
+    ],
+  ),
+  "a host's entry and route pass to different sites": on(
+    [REPLICA],
+    [
+      { do: "edit", site: "a", split: "all" },
+      { do: "edit", site: "a", hosts: ["bank"] },
+      { do: "copy", site: "c", from: "a" },
+      { do: "edit", site: "a", service: 2 },
+      { do: "edit", site: "c", hosts: ["bank", "till"] },
+      { do: "edit", site: "b", hosts: ["bank"] },
+      { do: "remove", site: "a" },
+    ],
+  ),
+  "a route needs the endpoint that a refused entry relabels": on(
+    [EDGE],
+    [
+      { do: "edit", site: "a", endpoints: { a1: "v1", a2: "v2", "a1:9001": "v1" }, split: "all" },
+      { do: "edit", site: "a", endpoints: { a2: "v3", z1: "v3" } },
+    ],
+  ),
   "an entry with other endpoints is stored again": on(RECEIVERS, [
     { do: "edit", site: "a", split: "all" },
     { do: "refuse", kind: "ServiceEntry" },
@@ -300,26 +341,32 @@ export const STAGE_CASES: Cases = {
     { do: "edit", site: "b", endpoints: { b5: "v2" }, wait: 300 },
     { do: "edit", site: "a", endpoints: { a2: "v3" } },
   ]),
-  "an entry and its route pass to a site whose rule differs": on([REPLICA], [
-    { do: "edit", site: "a", endpoints: { a1: "v1", a2: "v2" }, split: "all" },
-    {
-      do: "edit",
-      site: "b",
-      endpoints: { a1: "v1", a2: "v2" },
-      split: "all",
-      balancing: "priority",
-    },
-    { do: "remove", site: "a" },
-  ]),
-  "two services swap their hosts in one edit": on([EDGE, ...RECEIVERS], [
-    { do: "edit", site: "a", endpoints: { a1: "v2" }, split: "all" },
-    { do: "edit", site: "a", service: 2, split: "all" },
-    { do: "disconnect", site: "a" },
-    { do: "edit", site: "a", hosts: ["bank"] },
-    { do: "edit", site: "a", service: 2, hosts: ["pos"] },
-    { do: "edit", site: "a", hosts: ["till"] },
-    { do: "connect", site: "a" },
-  ]),
+  "an entry and its route pass to a site whose rule differs": on(
+    [REPLICA],
+    [
+      { do: "edit", site: "a", endpoints: { a1: "v1", a2: "v2" }, split: "all" },
+      {
+        do: "edit",
+        site: "b",
+        endpoints: { a1: "v1", a2: "v2" },
+        split: "all",
+        balancing: "priority",
+      },
+      { do: "remove", site: "a" },
+    ],
+  ),
+  "two services swap their hosts in one edit": on(
+    [EDGE, ...RECEIVERS],
+    [
+      { do: "edit", site: "a", endpoints: { a1: "v2" }, split: "all" },
+      { do: "edit", site: "a", service: 2, split: "all" },
+      { do: "disconnect", site: "a" },
+      { do: "edit", site: "a", hosts: ["bank"] },
+      { do: "edit", site: "a", service: 2, hosts: ["pos"] },
+      { do: "edit", site: "a", hosts: ["till"] },
+      { do: "connect", site: "a" },
+    ],
+  ),
   "a service with a split takes over the host of one without": on(MERGING, [
     { do: "edit", site: "a" },
     { do: "edit", site: "a", service: 2, split: "all" },
@@ -394,23 +441,26 @@ export const STAGE_CASES: Cases = {
     { do: "edit", site: "b", hosts: ["bank"] },
     { do: "edit", site: "a" },
   ]),
-  "a split ends while its entry takes the name of one with the same endpoint": on([SINGLE], [
-    {
-      do: "edit",
-      site: "a",
-      name: "pos-a",
-      hosts: ["cam"],
-      resolution: "DNS",
-      split: "all",
-    },
-    { do: "copy", site: "c", from: "a" },
-    { do: "remove", site: "a" },
-    { do: "edit", site: "b", split: "all", rulesName: "rules-1", resolution: "DNS" },
-    { do: "edit", site: "a", name: "pos-a", resolution: "DNS" },
-    { do: "edit", site: "b", endpoints: { b2: "v3", b1: "v1" } },
-    { do: "copy", site: "c", from: "a" },
-    { do: "copy", site: "b", from: "a" },
-  ]),
+  "a split ends while its entry takes the name of one with the same endpoint": on(
+    [SINGLE],
+    [
+      {
+        do: "edit",
+        site: "a",
+        name: "pos-a",
+        hosts: ["cam"],
+        resolution: "DNS",
+        split: "all",
+      },
+      { do: "copy", site: "c", from: "a" },
+      { do: "remove", site: "a" },
+      { do: "edit", site: "b", split: "all", rulesName: "rules-1", resolution: "DNS" },
+      { do: "edit", site: "a", name: "pos-a", resolution: "DNS" },
+      { do: "edit", site: "b", endpoints: { b2: "v3", b1: "v1" } },
+      { do: "copy", site: "c", from: "a" },
+      { do: "copy", site: "b", from: "a" },
+    ],
+  ),
   "the edit that repairs a refused entry also replaces its version": (["all", "none"] as const)
     .flatMap((split) =>
       on(confined(RECEIVERS), [
@@ -426,35 +476,44 @@ export const STAGE_CASES: Cases = {
       { do: "edit", site: "a", endpoints: { a2: "v2" }, name },
     ])
   ),
-  "an owner drops a subset that a refused site's equal rule has too": on([SINGLE], [
-    { do: "edit", site: "b", endpoints: { b1: "v1", b2: "v2" }, split: "all", hosts: ["till"] },
-    { do: "edit", site: "a", service: 2, endpoints: { a11: "v1", a12: "v2" }, hosts: ["pos"] },
-    { do: "grant", quota: 3 },
-    {
-      do: "edit",
-      site: "a",
-      endpoints: { a1: "v1", a2: "v2" },
-      split: "all",
-      rulesName: "rules-1",
-      hosts: ["till"],
-    },
-    { do: "edit", site: "b", split: { v1: 80 } },
-  ]),
-  "a new service takes a host whose route has a name that passes on": on([{
-    ...SINGLE,
-    merges: true,
-  }], [
-    { do: "edit", site: "a", split: "all", hosts: ["till"] },
-    { do: "copy", site: "b", from: "a" },
-    { do: "edit", site: "c", endpoints: { c2: "v2" }, split: "all" },
-    { do: "remove", site: "a" },
-    { do: "edit", site: "a", name: "new", port: 8080 },
-  ]),
-  "an edge restarts behind a temporary route": on([EDGE], [
-    { do: "edit", site: "a", split: "all" },
-    { do: "edit", site: "a", split: "none", port: 8080, wait: 8000 },
-    { do: "restart" },
-  ]),
+  "an owner drops a subset that a refused site's equal rule has too": on(
+    [SINGLE],
+    [
+      { do: "edit", site: "b", endpoints: { b1: "v1", b2: "v2" }, split: "all", hosts: ["till"] },
+      { do: "edit", site: "a", service: 2, endpoints: { a11: "v1", a12: "v2" }, hosts: ["pos"] },
+      { do: "grant", quota: 3 },
+      {
+        do: "edit",
+        site: "a",
+        endpoints: { a1: "v1", a2: "v2" },
+        split: "all",
+        rulesName: "rules-1",
+        hosts: ["till"],
+      },
+      { do: "edit", site: "b", split: { v1: 80 } },
+    ],
+  ),
+  "a new service takes a host whose route has a name that passes on": on(
+    [{
+      ...SINGLE,
+      merges: true,
+    }],
+    [
+      { do: "edit", site: "a", split: "all", hosts: ["till"] },
+      { do: "copy", site: "b", from: "a" },
+      { do: "edit", site: "c", endpoints: { c2: "v2" }, split: "all" },
+      { do: "remove", site: "a" },
+      { do: "edit", site: "a", name: "new", port: 8080 },
+    ],
+  ),
+  "an edge restarts behind a temporary route": on(
+    [EDGE],
+    [
+      { do: "edit", site: "a", split: "all" },
+      { do: "edit", site: "a", split: "none", port: 8080, wait: 8000 },
+      { do: "restart" },
+    ],
+  ),
   "an entry's hosts are divided while its split ends": on(RECEIVERS, [
     { do: "edit", site: "b", split: "all" },
     { do: "edit", site: "b", hosts: ["pos", "till"] },
@@ -466,11 +525,14 @@ export const STAGE_CASES: Cases = {
     { do: "edit", site: "b", service: 2 },
     { do: "copy", site: "a", from: "b" },
   ]),
-  "a subset goes right after its route": on([...RECEIVERS, EDGE], [
-    { do: "edit", site: "b", endpoints: { b2: "v2" }, split: "all" },
-    { do: "edit", site: "b", isRouted: false, wait: 0 },
-    { do: "edit", site: "b", endpoints: { b1: "v1" } },
-  ]),
+  "a subset goes right after its route": on(
+    [...RECEIVERS, EDGE],
+    [
+      { do: "edit", site: "b", endpoints: { b2: "v2" }, split: "all" },
+      { do: "edit", site: "b", isRouted: false, wait: 0 },
+      { do: "edit", site: "b", endpoints: { b1: "v1" } },
+    ],
+  ),
   "a rename breaks the route of a site that had a copy of the entry": on(SEPARATE, [
     { do: "edit", site: "a", endpoints: { a1: "v1", a2: "v2" } },
     { do: "copy", site: "b", from: "a" },
@@ -503,34 +565,40 @@ export const STAGE_CASES: Cases = {
     { do: "edit", site: "a", split: "none", endpoints: { a3: "v1" }, wait: 300 },
     { do: "remove", site: "a" },
   ]),
-  "a vote ends after WorkloadEntries could not be written": on([{ ...REPLICA, merges: true }], [
-    { do: "edit", site: "b", split: "all" },
-    { do: "copy", site: "c", from: "b" },
-    { do: "edit", site: "a" },
-    { do: "edit", site: "c", endpoints: { c4: "v3" } },
-    { do: "refuse", kind: "WorkloadEntry" },
-    { do: "remove", site: "b" },
-    { do: "edit", site: "c", endpoints: { b2: "v2" } },
-    { do: "edit", site: "c", port: 8080 },
-    { do: "accept" },
-    { do: "edit", site: "a", port: 8080 },
-  ]),
-  "the stage of a shared entry's rename needs further WorkloadEntries": on([{
-    ...REPLICA,
-    merges: true,
-  }], [
-    { do: "edit", site: "b", split: "all" },
-    { do: "copy", site: "c", from: "b" },
-    { do: "edit", site: "a" },
-    { do: "edit", site: "c", endpoints: { c4: "v3" }, name: "till" },
-    { do: "refuse", kind: "WorkloadEntry" },
-    { do: "remove", site: "b" },
-    { do: "edit", site: "c", name: "pos", endpoints: { b2: "v2" } },
-    { do: "edit", site: "c", port: 8080 },
-    { do: "edit", site: "c", service: 2 },
-    { do: "accept" },
-    { do: "edit", site: "a", port: 8080 },
-  ]),
+  "a vote ends after WorkloadEntries could not be written": on(
+    [{ ...REPLICA, merges: true }],
+    [
+      { do: "edit", site: "b", split: "all" },
+      { do: "copy", site: "c", from: "b" },
+      { do: "edit", site: "a" },
+      { do: "edit", site: "c", endpoints: { c4: "v3" } },
+      { do: "refuse", kind: "WorkloadEntry" },
+      { do: "remove", site: "b" },
+      { do: "edit", site: "c", endpoints: { b2: "v2" } },
+      { do: "edit", site: "c", port: 8080 },
+      { do: "accept" },
+      { do: "edit", site: "a", port: 8080 },
+    ],
+  ),
+  "the stage of a shared entry's rename needs further WorkloadEntries": on(
+    [{
+      ...REPLICA,
+      merges: true,
+    }],
+    [
+      { do: "edit", site: "b", split: "all" },
+      { do: "copy", site: "c", from: "b" },
+      { do: "edit", site: "a" },
+      { do: "edit", site: "c", endpoints: { c4: "v3" }, name: "till" },
+      { do: "refuse", kind: "WorkloadEntry" },
+      { do: "remove", site: "b" },
+      { do: "edit", site: "c", name: "pos", endpoints: { b2: "v2" } },
+      { do: "edit", site: "c", port: 8080 },
+      { do: "edit", site: "c", service: 2 },
+      { do: "accept" },
+      { do: "edit", site: "a", port: 8080 },
+    ],
+  ),
   "an entry moves to a host for which a loser's route is served": on(SEPARATE, [
     { do: "edit", site: "a", split: "all" },
     { do: "edit", site: "b", split: "all", hosts: ["cam"] },
@@ -538,28 +606,34 @@ export const STAGE_CASES: Cases = {
     { do: "edit", site: "a", endpoints: { a2: "v2" } },
     { do: "edit", site: "a", hosts: ["cam"] },
   ]),
-  "an edit joins two services in one entry": on([...RECEIVERS, EDGE], [
-    { do: "edit", site: "a", split: "all" },
-    { do: "edit", site: "a", service: 2, split: "all" },
-    { do: "disconnect", site: "a" },
-    { do: "remove", site: "a", service: 2 },
-    { do: "edit", site: "a", hosts: ["pos", "till"], endpoints: { a5: "v2", a6: "v3" } },
-    { do: "connect", site: "a" },
-  ]),
-  "an edit joins two services in an entry with a new name": on([...RECEIVERS, EDGE], [
-    { do: "edit", site: "a", split: "all" },
-    { do: "edit", site: "a", service: 2, split: "all" },
-    { do: "disconnect", site: "a" },
-    { do: "remove", site: "a", service: 2 },
-    {
-      do: "edit",
-      site: "a",
-      hosts: ["pos", "till"],
-      name: "both",
-      endpoints: { a5: "v2", a6: "v3" },
-    },
-    { do: "connect", site: "a" },
-  ]),
+  "an edit joins two services in one entry": on(
+    [...RECEIVERS, EDGE],
+    [
+      { do: "edit", site: "a", split: "all" },
+      { do: "edit", site: "a", service: 2, split: "all" },
+      { do: "disconnect", site: "a" },
+      { do: "remove", site: "a", service: 2 },
+      { do: "edit", site: "a", hosts: ["pos", "till"], endpoints: { a5: "v2", a6: "v3" } },
+      { do: "connect", site: "a" },
+    ],
+  ),
+  "an edit joins two services in an entry with a new name": on(
+    [...RECEIVERS, EDGE],
+    [
+      { do: "edit", site: "a", split: "all" },
+      { do: "edit", site: "a", service: 2, split: "all" },
+      { do: "disconnect", site: "a" },
+      { do: "remove", site: "a", service: 2 },
+      {
+        do: "edit",
+        site: "a",
+        hosts: ["pos", "till"],
+        name: "both",
+        endpoints: { a5: "v2", a6: "v3" },
+      },
+      { do: "connect", site: "a" },
+    ],
+  ),
   "a blocked rename ends, and its old name passes to a member's entry": on(MERGING, [
     { do: "edit", site: "a" },
     { do: "edit", site: "c", service: 2, split: "all", name: "till-c" },

@@ -16,23 +16,25 @@ export const TLS_CASES: Cases = {
     { do: "edit", site: "a", name: "till", port: 8080 },
     { do: "remove", site: "a" },
   ]),
-  "the process restarts in each pause of a service with TLS": on([EDGE, ...SEPARATE], [
-    { do: "edit", site: "a", service: 2 },
-    { ...WITH_TLS, wait: 800 },
-    { do: "restart" },
-    { do: "edit", site: "a", port: 8080, wait: 2800 },
-    { do: "restart" },
-  ]),
+  "the process restarts in each pause of a service with TLS": on(
+    [EDGE, ...SEPARATE],
+    [
+      { do: "edit", site: "a", service: 2 },
+      { ...WITH_TLS, wait: 800 },
+      { do: "restart" },
+      { do: "edit", site: "a", port: 8080, wait: 2800 },
+      { do: "restart" },
+    ],
+  ),
   "a site with TLS takes over a host whose owner had none": on(SEPARATE, [
     { do: "edit", site: "a" },
     { do: "edit", site: "b", hasTls: true },
     { do: "remove", site: "a" },
   ]),
-  "the cluster accepts an entry just after its TLS rule": on([EDGE, ...SEPARATE], [
-    { do: "refuse", kind: "ServiceEntry" },
-    { ...WITH_TLS, wait: 300 },
-    { do: "accept" },
-  ]),
+  "the cluster accepts an entry just after its TLS rule": on(
+    [EDGE, ...SEPARATE],
+    [{ do: "refuse", kind: "ServiceEntry" }, { ...WITH_TLS, wait: 300 }, { do: "accept" }],
+  ),
   "a site with TLS loses the grant for its host": on(confined(RECEIVERS), [
     WITH_TLS,
     { do: "grant", hosts: [] },

@@ -155,10 +155,10 @@ Deno.test("api list: finds the served version, pages, and restarts after an expi
 Deno.test("api watch: resumes from a bookmark, and lists again after a 410", async () => {
   await using api = scripted([
     page("1", []),
-    events({ type: "ADDED", object: object("a", "2") }, {
-      type: "BOOKMARK",
-      object: object("", "5"),
-    }),
+    events(
+      { type: "ADDED", object: object("a", "2") },
+      { type: "BOOKMARK", object: object("", "5") },
+    ),
     events({ type: "ERROR", object: { code: 410 } }),
     ...[page("9", ["b"]), events()],
   ]);

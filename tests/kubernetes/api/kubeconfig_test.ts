@@ -39,11 +39,10 @@ Deno.test("kubeconfig: reads embedded data, and files relative to itself", async
     user,
   );
   const { server, namespace, ca, cert, key, tokenFile } = await read(`\ufeff${text}\r\n`);
-  assertEquals([server, namespace, tokenFile], [
-    "https://k8s.example.org/prefix",
-    "default",
-    "/kube/token",
-  ]);
+  assertEquals(
+    [server, namespace, tokenFile],
+    ["https://k8s.example.org/prefix", "default", "/kube/token"],
+  );
   assertEquals([ca, cert, key], [PEM, PEM, PEM]);
   const lab = await read(text, "lab");
   assertEquals([lab.namespace, lab.token], ["lab", undefined]);
@@ -95,13 +94,16 @@ Deno.test("kubeconfig: in a list, the first definition wins and keeps its own fo
   const list = `:missing:empty:users::${second.path}/config:${second.path}/later`;
   const access = await readAccess({ kubeconfig: "${KUBECONFIG}" }, first.path, () => list);
   const { namespace, token, tokenFile, ca, serverName } = access;
-  assertEquals({ namespace, token, tokenFile, ca, serverName }, {
-    namespace: "default",
-    token: undefined,
-    tokenFile: `${first.path}/token`,
-    ca: PEM,
-    serverName: "kube.internal",
-  });
+  assertEquals(
+    { namespace, token, tokenFile, ca, serverName },
+    {
+      namespace: "default",
+      token: undefined,
+      tokenFile: `${first.path}/token`,
+      ca: PEM,
+      serverName: "kube.internal",
+    },
+  );
 });
 
 Deno.test("kubeconfig: a list skips no broken file, and a colon may be part of a name", async () => {

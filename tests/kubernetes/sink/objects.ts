@@ -16,18 +16,21 @@ import { encodeResource } from "../../../lib/base/wire/encode_resource.ts";
 /** A ServiceEntry named `namespace/name`. Its default host is `name.example.org`. */
 export function entry(fullName: string, spec: object = {}, labels: object = {}): Resource {
   const [namespace, name] = fullName.split("/");
-  return convertManifest({
-    apiVersion: "networking.istio.io/v1",
-    kind: "ServiceEntry",
-    metadata: { name, namespace, labels },
-    spec: {
-      hosts: [`${name}.example.org`],
-      ports: [{ name: "http", number: 80, protocol: "HTTP" }],
-      resolution: "STATIC",
-      endpoints: [{ address: "192.0.2.1" }],
-      ...spec,
+  return convertManifest(
+    {
+      apiVersion: "networking.istio.io/v1",
+      kind: "ServiceEntry",
+      metadata: { name, namespace, labels },
+      spec: {
+        hosts: [`${name}.example.org`],
+        ports: [{ name: "http", number: 80, protocol: "HTTP" }],
+        resolution: "STATIC",
+        endpoints: [{ address: "192.0.2.1" }],
+        ...spec,
+      },
     },
-  }, { namespace: "default", domain: "svc.cluster.local" }).resource!;
+    { namespace: "default", domain: "svc.cluster.local" },
+  ).resource!;
 }
 
 /** The resource with metadata that only a remote source can send. */

@@ -91,11 +91,10 @@ Deno.test("harm: sites are sorted by the services that do not work, and keep the
   ]);
   assertEquals(rowsOf(TROUBLED.toReversed()), rowsOf(TROUBLED));
   const [lis, , dub, fra] = buildFleet(TROUBLED, [], NOW).sites;
-  assertEquals([lis.state, lis.problems, fra.report.health.counts.passing], [
-    "disconnected",
-    [],
-    5,
-  ]);
+  assertEquals(
+    [lis.state, lis.problems, fra.report.health.counts.passing],
+    ["disconnected", [], 5],
+  );
   assertEquals(leadingProblem(dub)?.message, DEAD.message);
 });
 

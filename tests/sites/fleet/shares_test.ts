@@ -42,9 +42,8 @@ Deno.test("shares: the ports of an absent site's entry show that its machines st
   const absent = { isConnected: false, problems: [] };
   const textAt = (share, name) =>
     describeShares(sharesAt(absent, "shop/a", share, [{ name, number: 80 }]));
-  assertEquals([textAt(50, "http"), textAt(50, "Outside-80"), textAt(0, "http")], [
-    "machines stand in for the pods' 50%",
-    "50% machines, 50% pods",
-    "100% machines, 0% pods",
-  ]);
+  assertEquals(
+    [textAt(50, "http"), textAt(50, "Outside-80"), textAt(0, "http")],
+    ["machines stand in for the pods' 50%", "50% machines, 50% pods", "100% machines, 0% pods"],
+  );
 });

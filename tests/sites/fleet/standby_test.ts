@@ -75,10 +75,10 @@ Deno.test("standby: edges of 0.9.0 are compared by the services of their files, 
 
 Deno.test("standby: it is not ready after an outage of a registry that only it has", () => {
   const outage = { counts: { ...reportWith().counts, registryOutages: 1 } };
-  assertEquals([siteWith({}, outage).canTakeOver, siteWith(outage, outage).canTakeOver], [
-    false,
-    true,
-  ]);
+  assertEquals(
+    [siteWith({}, outage).canTakeOver, siteWith(outage, outage).canTakeOver],
+    [false, true],
+  );
 });
 
 Deno.test("standby: a site with one key expects none, and only a second machine is named", () => {

@@ -137,10 +137,11 @@ const REFUSED = [
 ];
 
 /** Field 15 in the spec, in one of its ports, and `hosts` as a number. */
-const UNKNOWN = [[0x78, 1], [0x1a, 8, 0x12, 4, ...new TextEncoder().encode("HTTP"), 0x78, 1], [
-  0x08,
-  1,
-]]
+const UNKNOWN = [
+  [0x78, 1],
+  [0x1a, 8, 0x12, 4, ...new TextEncoder().encode("HTTP"), 0x78, 1],
+  [0x08, 1],
+]
   .map((extra) => [entry({}, { extra }), "unknown"]);
 
 Deno.test("fields: each refusal quotes the grant that lifts it, and spares other sources", () => {

@@ -272,9 +272,8 @@ Deno.test("remedies: every remedy that prints a grant has a case", () => {
   const found: Record<string, number> = {};
   for (const { path, text } of sources("lib")) {
     const lines = text.split("\n");
-    const count = lines.filter((line) =>
-      NAMES_GRANT.test(line) && !/^\s*(?:\/?\*|\/\/)/.test(line)
-    ).length;
+    const count =
+      lines.filter((line) => NAMES_GRANT.test(line) && !/^\s*(?:\/?\*|\/\/)/.test(line)).length;
     if (count > 0) found[path.slice("lib/".length)] = count;
   }
   assertEquals(found, REMEDY_LINES);

@@ -62,9 +62,15 @@ Deno.test("held sets: the file keeps both sets, and has format 3 only during a h
   const content = (set?: SourceSet) =>
     set && [set.collections.get("ServiceEntry")?.version, initialVersions(set, TYPE)];
   const plain = (one: StoredSource) => ({ ...one, set: content(one.set), held: content(one.held) });
-  const steps = [{}, { held: setOf(2) }, { held: setOf(1) }, { held: emptySet() }, {}, {
-    leaving: true,
-  }, { site: "fra" }];
+  const steps = [
+    {},
+    { held: setOf(2) },
+    { held: setOf(1) },
+    { held: emptySet() },
+    {},
+    { leaving: true },
+    { site: "fra" },
+  ];
   await using store = await FileSourceStore.open(folder, { files: disk });
   for (const step of steps) {
     const source: StoredSource = { name: "edge", firstSeen: 1, set: setOf(5), ...step };

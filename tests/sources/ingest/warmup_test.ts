@@ -112,10 +112,11 @@ Deno.test("warm-up: is skipped with stored state, unless the marker shows it is 
   await sync(b, "a");
   using received = await start(b, { expect: ["a", "b"] });
   assertEquals([local.reason, received.reason], [undefined, undefined]);
-  using partial = await start(b, { expect: ["a", "lost"] }, {
-    resources: 1,
-    marker: ["a", "lost"],
-  });
+  using partial = await start(
+    b,
+    { expect: ["a", "lost"] },
+    { resources: 1, marker: ["a", "lost"] },
+  );
   assertEquals(
     partial.reason,
     "warming up: waiting for lost to sync (at most 60 s after the start)",

@@ -53,10 +53,10 @@ for (const [name, before] of Object.entries(OWN_FILES)) {
         assertEquals((await world.receiver.objects()).map(keyOf), [ENTRY]);
 
         configureFiles(world, [LOCAL, rule(SIMPLE)]);
-        assertEquals([await served(world), blocksOf(site)], [
-          ["10.0.0.1", ADDRESS, "10.2.0.1"],
-          {},
-        ]);
+        assertEquals(
+          [await served(world), blocksOf(site)],
+          [["10.0.0.1", ADDRESS, "10.2.0.1"], {}],
+        );
       },
     );
   }

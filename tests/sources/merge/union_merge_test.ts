@@ -124,12 +124,16 @@ Deno.test("endpoint merge: an endpoint keeps the target port of its own entry", 
 });
 
 Deno.test("endpoint merge: keeps the leader's other fields and recomputes the version", () => {
-  const first = entry("n/x", {
-    hosts: ["h"],
-    addresses: ["240.0.0.1"],
-    exportTo: ["."],
-    ...{ endpoints: [{ address: "10.0.0.1" }] },
-  }, { team: "shop" });
+  const first = entry(
+    "n/x",
+    {
+      hosts: ["h"],
+      addresses: ["240.0.0.1"],
+      exportTo: ["."],
+      ...{ endpoints: [{ address: "10.0.0.1" }] },
+    },
+    { team: "shop" },
+  );
   const union = mergedUnion({ a: [first], b: [shared("n/y", ["10.0.0.2"], { exportTo: ["*"] })] });
   const merged = union.collections.get("ServiceEntry")!.get("n/x")!;
   const { metadata } = mcpResourceCodec.decode(merged.bytes);
@@ -230,10 +234,12 @@ Deno.test("endpoint merge: refuses DNS entries without endpoints, and DNS_ROUND_
     const messages = union.findings().map(({ message }) => message);
     assertEquals(messages.length, reason === undefined ? 0 : 1, `${resolution} ${messages}`);
     if (reason !== undefined) assertMatch(messages[0]!, reason);
-    else {assertEquals(
+    else {
+      assertEquals(
         decoded(union.collections.get("ServiceEntry")!.get("n/x")).endpoints.length,
         first.length + other.length,
-      );}
+      );
+    }
   }
 });
 

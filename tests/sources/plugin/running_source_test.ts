@@ -139,9 +139,12 @@ Deno.test("source host: a hold belongs to its source, and is logged once", async
   const holds = [{ id: "1", verdict, since: 0, message: "held", confirm: () => confirmed++ }];
   for (let count = 0; count < 2; count++) host.context.problems({ findings: [], holds });
   host.running.holds[0]!.confirm();
-  assertEquals([host.running.holds[0]!.part, host.lines, confirmed], ["reg://a", [
-    "held; if the removal is intended, run: pinnace snapshots confirm 1",
-  ], 1]);
+  assertEquals(
+    [host.running.holds[0]!.part, host.lines, confirmed],
+    ["reg://a", [
+      "held; if the removal is intended, run: pinnace snapshots confirm 1",
+    ], 1],
+  );
 });
 
 Deno.test("source host: a patch does not release the hold of narrowed namespaces", async () => {

@@ -39,11 +39,10 @@ Deno.test("pull stream: stores and ACKs responses", async () => {
   assertEquals(bench.registry.names(), ["shop/b", "shop/c"]);
   assertEquals(bench.log, ["up 192.0.2.1:15010 delta"]);
   const [status] = bench.pulls.status();
-  assertEquals([status!.state.kind, status!.variant, status!.address], [
-    "up",
-    "delta",
-    "192.0.2.1:15010",
-  ]);
+  assertEquals(
+    [status!.state.kind, status!.variant, status!.address],
+    ["up", "delta", "192.0.2.1:15010"],
+  );
   assertEquals(status!.types.find(({ type }) => type === SERVICE_ENTRY)?.acks, 2);
 });
 

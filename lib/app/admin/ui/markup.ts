@@ -167,11 +167,9 @@ export function table(
 export function facts(entries: Readonly<Record<string, MarkupContent>>): Markup {
   const rows = Object.entries(entries)
     .filter(([, value]) => value !== undefined && value !== false && value !== "")
-    .map(([name, value]) =>
-      html`
-        <dt>${name}</dt>
-        <dd>${value}</dd>
-      `
-    );
+    .map(([name, value]) => html`
+      <dt>${name}</dt>
+      <dd>${value}</dd>
+    `);
   return html`<dl>${rows}</dl>`;
 }

@@ -34,10 +34,11 @@ export function addSourceCommands(program: Command, exit: Exit): void {
     ["List the sources of the local instance", "sources list"],
     ["Print them as JSON", "sources list --config receiver.yaml --format json"],
   );
-  withExamples(forget, ["Remove a retired edge", "sources forget edge-1 --config receiver.yaml"], [
-    "Stop waiting for an istiod that is gone",
-    "sources forget istiod --config pinnace.yaml",
-  ]);
+  withExamples(
+    forget,
+    ["Remove a retired edge", "sources forget edge-1 --config receiver.yaml"],
+    ["Stop waiting for an istiod that is gone", "sources forget istiod --config pinnace.yaml"],
+  );
 }
 
 function decode(text: string): string | undefined {

@@ -5,10 +5,10 @@ import type { Style } from "../output/terminal.ts";
 import { type Cell, cell } from "../output/text_table.ts";
 
 /** The states whose sites are named. */
-const PROBLEM_STYLES: ReadonlyMap<string, Style> = new Map([["error", "bad"], [
-  "disconnected",
-  "warn",
-]]);
+const PROBLEM_STYLES: ReadonlyMap<string, Style> = new Map([
+  ["error", "bad"],
+  ["disconnected", "warn"],
+]);
 
 export function siteLines({ sites, replica, commandFlags }: Status): Cell[][] {
   const lines: Cell[][] = [];

@@ -205,10 +205,12 @@ export function logLinks(
       }
       const known = down.failed(`${sink} ${address}`, reason, retryInMs);
       if (known) logger.debug("still cannot connect to sink", fields);
-      else {logger.warn("cannot connect to sink; retrying", {
+      else {
+        logger.warn("cannot connect to sink; retrying", {
           ...fields,
           try: offline?.("check", "--sink", sink),
-        });}
+        });
+      }
     },
   };
 }

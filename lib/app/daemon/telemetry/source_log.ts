@@ -171,10 +171,12 @@ export function logPulls(
       }
       const known = down.failed(url, reason, retryInMs);
       if (known) logger.debug("still cannot connect to source", fields);
-      else {logger.warn("cannot connect to source; keeping its resources and retrying", {
+      else {
+        logger.warn("cannot connect to source; keeping its resources and retrying", {
           ...fields,
           try: offline?.("check", "--source", url),
-        });}
+        });
+      }
     },
     learned: (url, address, reason) =>
       throttle.run(url, (suppressed) => {

@@ -21,23 +21,26 @@ const FOREIGN_TLS_KEYS: Readonly<Record<string, string>> = {
 };
 
 /** https://istio.io/latest/docs/reference/config/networking/destination-rule/#ClientTLSSettings */
-const tlsMapping = mapping({
-  mode: z.enum(TLS_MODES)
-    .describe("Default: MUTUAL with a client certificate, and otherwise SIMPLE.").optional(),
-  sni: z.string().max(253, "must be at most 253 characters long").refine(isServerName, SNI_FORM)
-    .describe("Server name to send. Default: the host.").optional(),
-  subjectAltNames: z.array(text("A subject alternative name."))
-    .describe("Names to verify. Default: the service's `subjectAltNames`, or else `sni`.")
-    .optional(),
-  caCertificates: file("CAs to trust. Default: the system's."),
-  clientCertificate: file("Client certificate."),
-  privateKey: file("Key of the client certificate."),
-  caCrl: file("Revocation list."),
-  credentialName: text("ConfigMap with the CAs to trust, as configmap://NAMESPACE/NAME.")
-    .optional(),
-  caCertCredentialName: text("As in Istio's ClientTLSSettings.").optional(),
-  insecureSkipVerify: z.boolean().describe("Accepts any certificate.").optional(),
-}, { elsewhere: FOREIGN_TLS_KEYS });
+const tlsMapping = mapping(
+  {
+    mode: z.enum(TLS_MODES)
+      .describe("Default: MUTUAL with a client certificate, and otherwise SIMPLE.").optional(),
+    sni: z.string().max(253, "must be at most 253 characters long").refine(isServerName, SNI_FORM)
+      .describe("Server name to send. Default: the host.").optional(),
+    subjectAltNames: z.array(text("A subject alternative name."))
+      .describe("Names to verify. Default: the service's `subjectAltNames`, or else `sni`.")
+      .optional(),
+    caCertificates: file("CAs to trust. Default: the system's."),
+    clientCertificate: file("Client certificate."),
+    privateKey: file("Key of the client certificate."),
+    caCrl: file("Revocation list."),
+    credentialName: text("ConfigMap with the CAs to trust, as configmap://NAMESPACE/NAME.")
+      .optional(),
+    caCertCredentialName: text("As in Istio's ClientTLSSettings.").optional(),
+    insecureSkipVerify: z.boolean().describe("Accepts any certificate.").optional(),
+  },
+  { elsewhere: FOREIGN_TLS_KEYS },
+);
 
 function tlsAdvice(value: unknown): string {
   if (/^(?:n|no|off|false|0|none|disabled?|plaintext)$/i.test(String(value))) {

@@ -115,38 +115,44 @@ export const healthTls = clientTls(
   "TLS for the check. Default: on for an HTTP or gRPC check of an HTTPS or TLS port.",
 );
 
-const checkMapping = mapping({
-  tcp: advised(z.literal(true), tcpAdvice).describe("Passes if a connection opens.").optional(),
-  http: advised(z.string(), httpAdvice)
-    .regex(PATH, "must be a path that starts with /, in ASCII without spaces or #")
-    .max(2000, "must be at most 2000 characters long")
-    .meta({ description: "Path to GET. The response must match `status`.", examples: ["/healthz"] })
-    .optional(),
-  grpc: z.union([
-    advised(z.literal(true), grpcAdvice),
-    z.string().regex(/^[!-~]{0,253}$/, "must be a service name in ASCII without spaces")
-      .refine((name) => !HOST_PORT.test(name), "must be a service name, not an address"),
-  ]).describe("Service name for grpc.health.v1, or true for the whole server. SERVING passes.")
-    .optional(),
-  ...requestKeys,
-  port: z.union([portNumber("Port number."), text("Name of a port of the service.")])
-    .describe(
-      "A port of the service by name or number, or another port number on the endpoints. " +
-        "Default: the first port with a suitable protocol.",
+const checkMapping = mapping(
+  {
+    tcp: advised(z.literal(true), tcpAdvice).describe("Passes if a connection opens.").optional(),
+    http: advised(z.string(), httpAdvice)
+      .regex(PATH, "must be a path that starts with /, in ASCII without spaces or #")
+      .max(2000, "must be at most 2000 characters long")
+      .meta({
+        description: "Path to GET. The response must match `status`.",
+        examples: ["/healthz"],
+      })
+      .optional(),
+    grpc: z.union([
+      advised(z.literal(true), grpcAdvice),
+      z.string().regex(/^[!-~]{0,253}$/, "must be a service name in ASCII without spaces")
+        .refine((name) => !HOST_PORT.test(name), "must be a service name, not an address"),
+    ]).describe("Service name for grpc.health.v1, or true for the whole server. SERVING passes.")
+      .optional(),
+    ...requestKeys,
+    port: z.union([portNumber("Port number."), text("Name of a port of the service.")])
+      .describe(
+        "A port of the service by name or number, or another port number on the endpoints. " +
+          "Default: the first port with a suitable protocol.",
+      ).optional(),
+    tls: z.union([...healthTls.in.options, z.literal(false).describe("Uses plaintext.")])
+      .describe(healthTls.in.description!).optional(),
+    primary: z.union([z.boolean(), z.literal("any")]).describe(
+      "Serves one endpoint whose check passes, and ends the connections to the previous one. With " +
+        "true, only a database's primary may pass; with any, every healthy member. Not allowed in `defaults`.",
     ).optional(),
-  tls: z.union([...healthTls.in.options, z.literal(false).describe("Uses plaintext.")])
-    .describe(healthTls.in.description!).optional(),
-  primary: z.union([z.boolean(), z.literal("any")]).describe(
-    "Serves one endpoint whose check passes, and ends the connections to the previous one. With " +
-      "true, only a database's primary may pass; with any, every healthy member. Not allowed in `defaults`.",
-  ).optional(),
-  interval: duration("Time between checks. Default: 10s, or 1s with `primary`.", "100ms", "1h")
-    .optional(),
-  timeout: duration("Time limit of a check. Default: 2s, or `interval` if less.", "10ms", "1m")
-    .optional(),
-  unhealthyAfter: count("Consecutive failures that withdraw an endpoint.", 3).optional(),
-  healthyAfter: count("Consecutive passes that bring it back.", 2).optional(),
-}, { elsewhere: FOREIGN_KEYS });
+    interval: duration("Time between checks. Default: 10s, or 1s with `primary`.", "100ms", "1h")
+      .optional(),
+    timeout: duration("Time limit of a check. Default: 2s, or `interval` if less.", "10ms", "1m")
+      .optional(),
+    unhealthyAfter: count("Consecutive failures that withdraw an endpoint.", 3).optional(),
+    healthyAfter: count("Consecutive passes that bring it back.", 2).optional(),
+  },
+  { elsewhere: FOREIGN_KEYS },
+);
 
 /** A `healthCheck` mapping that matches the schema, with durations in milliseconds. */
 export type HealthCheckInput = z.infer<typeof checkMapping>;

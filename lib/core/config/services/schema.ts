@@ -44,13 +44,17 @@ const shortPort = z.string()
     examples: ["443:8443/GRPC", "80/HTTP", "5432"],
   });
 
-const longPort = mapping({
-  name: text("Port name. Default: the lower-case protocol and the number, such as grpc-443.")
-    .optional(),
-  number: portNumber("Port that clients connect to."),
-  protocol: text("Protocol: HTTP, HTTPS, HTTP2, GRPC, TLS, TCP, MONGO, … Default: TCP.").optional(),
-  targetPort: portNumber("Port on the endpoints. Default: the same as `number`.").optional(),
-}, { neighbours: enclosingService });
+const longPort = mapping(
+  {
+    name: text("Port name. Default: the lower-case protocol and the number, such as grpc-443.")
+      .optional(),
+    number: portNumber("Port that clients connect to."),
+    protocol: text("Protocol: HTTP, HTTPS, HTTP2, GRPC, TLS, TCP, MONGO, … Default: TCP.")
+      .optional(),
+    targetPort: portNumber("Port on the endpoints. Default: the same as `number`.").optional(),
+  },
+  { neighbours: enclosingService },
+);
 
 const portSchema = z.union([
   portNumber("TCP port number. Its name is generated, such as tcp-5432."),
@@ -65,31 +69,34 @@ const labels = advised(
 
 const ADDRESS_FORMS = "IP address or DNS name with an optional :port, or unix:///path.";
 
-const longEndpoint = mapping({
-  address: advised(
-    expandable(`${ADDRESS_FORMS} Required unless \`network\` is set.`),
-    addressAdvice,
-  )
-    .optional(),
-  ports: z.record(z.string(), portNumber("Port on this endpoint."))
-    .describe("Overrides of `targetPort` for this endpoint, by service port name.")
-    .optional(),
-  labels: labels.optional(),
-  network: text("Network of the endpoint.").optional(),
-  locality: text("Locality in the form region/zone/subzone.").optional(),
-  weight: advised(z.int(), weightAdvice).min(0, "must be at least 0").max(
-    4294967295,
-    "must be at most 4294967295",
-  )
-    .describe("Load-balancing weight relative to the other endpoints. 0 removes the endpoint.")
-    .optional(),
-  serviceAccount: text("Service account of the workload, without the namespace.").optional(),
-  drain: z.boolean()
-    .meta({
-      description: "Drains the endpoint: it gets no new requests, but active ones continue.",
-      default: false,
-    }).optional(),
-}, { neighbours: enclosingService });
+const longEndpoint = mapping(
+  {
+    address: advised(
+      expandable(`${ADDRESS_FORMS} Required unless \`network\` is set.`),
+      addressAdvice,
+    )
+      .optional(),
+    ports: z.record(z.string(), portNumber("Port on this endpoint."))
+      .describe("Overrides of `targetPort` for this endpoint, by service port name.")
+      .optional(),
+    labels: labels.optional(),
+    network: text("Network of the endpoint.").optional(),
+    locality: text("Locality in the form region/zone/subzone.").optional(),
+    weight: advised(z.int(), weightAdvice).min(0, "must be at least 0").max(
+      4294967295,
+      "must be at most 4294967295",
+    )
+      .describe("Load-balancing weight relative to the other endpoints. 0 removes the endpoint.")
+      .optional(),
+    serviceAccount: text("Service account of the workload, without the namespace.").optional(),
+    drain: z.boolean()
+      .meta({
+        description: "Drains the endpoint: it gets no new requests, but active ones continue.",
+        default: false,
+      }).optional(),
+  },
+  { neighbours: enclosingService },
+);
 
 const endpointSchema = z.union([advised(expandable(ADDRESS_FORMS), addressAdvice), longEndpoint]);
 
@@ -123,62 +130,66 @@ const alias = z.string().regex(
 ).max(253, "must be at most 253 characters long").meta({ examples: ["billing-provider"] });
 
 /** One service, as written. */
-export const serviceSchema = mapping({
-  name: resourceName("Name of the service. Must be unique in its namespace."),
-  namespace: namespaceName("Namespace of the service. Default: defaults.namespace.").optional(),
-  hosts: z.array(text("DNS name, optionally with a *. wildcard prefix."))
-    .min(1, "must have at least one host; omit it to use the default")
-    .describe("Host names of the service. Default: <name>.<namespace>.<domain>.")
-    .optional(),
-  addresses: z.array(text("An IP address, a CIDR, or auto for a virtual IP."))
-    .describe("Virtual addresses of the service.").optional(),
-  ports: advised(z.array(portSchema), portsAdvice).min(1, "must have at least one port").describe(
-    "Ports of the service.",
-  ),
-  location: advised(z.enum(LOCATIONS), locationAdvice)
-    .describe(
-      "Whether the service is part of the mesh. " +
-        "Default: MESH_INTERNAL with a `workloadSelector`, and otherwise MESH_EXTERNAL.",
-    ).optional(),
-  resolution: z.enum(RESOLUTIONS)
-    .describe(
-      "How endpoints are resolved. Default: STATIC for IP addresses, unix:// or an empty " +
-        "list; DNS for names. Without `endpoints`: STATIC with a workloadSelector, " +
-        "NONE with a wildcard host, otherwise DNS.",
-    ).optional(),
-  endpoints: advised(z.array(endpointSchema), endpointsAdvice)
-    .describe("Endpoints of the service.").optional(),
-  workloadSelector: advised(mapping({ labels: advised(labels, selectorAdvice) }), selectorAdvice)
-    .describe("Selects workloads by label, as an alternative to `endpoints`.").optional(),
-  exportTo: advised(
-    z.array(
-      advised(text("A namespace, . for the service's namespace, or * for all."), exportAdvice),
+export const serviceSchema = mapping(
+  {
+    name: resourceName("Name of the service. Must be unique in its namespace."),
+    namespace: namespaceName("Namespace of the service. Default: defaults.namespace.").optional(),
+    hosts: z.array(text("DNS name, optionally with a *. wildcard prefix."))
+      .min(1, "must have at least one host; omit it to use the default")
+      .describe("Host names of the service. Default: <name>.<namespace>.<domain>.")
+      .optional(),
+    addresses: z.array(text("An IP address, a CIDR, or auto for a virtual IP."))
+      .describe("Virtual addresses of the service.").optional(),
+    ports: advised(z.array(portSchema), portsAdvice).min(1, "must have at least one port").describe(
+      "Ports of the service.",
     ),
-    exportAdvice,
-  )
-    .describe("Namespaces in which the service is visible. Default: defaults.exportTo.").optional(),
-  subjectAltNames: z.array(text("A subject alternative name."))
-    .describe("Subject alternative names to verify in the endpoints' certificates.").optional(),
-  labels: labels.optional(),
-  annotations: texts("Annotations. Values must be strings, so quote numbers.").optional(),
-  aliases: z.array(alias).describe("Additional names for clients that connect directly over xDS.")
-    .optional(),
-  subsets: advised(subsetsSchema, mappingAdvice("{ blue: { color: blue } }")).optional(),
-  split: advised(splitSchema, mappingAdvice("{ v1: 80%, v2: 20% }")).optional(),
-  failover: failoverSchema.optional(),
-  toCluster: toClusterSchema.optional(),
-  minHealthy: minHealthySchema.optional(),
-  tls: tlsSchema.optional(),
-  timeout: timeoutSchema.optional(),
-  retries: retriesSchema.optional(),
-  trafficPolicy: advised(trafficPolicySchema, mappingAdvice(POLICY_EXAMPLE)).optional(),
-  healthCheck: healthCheckSchema.describe(
-    "Checks the endpoints and withdraws those that fail. `false` turns off defaults.healthCheck.",
-  ).optional(),
-  tunnel: z.boolean()
-    .describe("`false` sends the real addresses to a sink that has `tunnel`. Default: true.")
-    .optional(),
-}, { neighbours: () => ({ "an endpoint": longEndpoint, "a port": longPort }) });
+    location: advised(z.enum(LOCATIONS), locationAdvice)
+      .describe(
+        "Whether the service is part of the mesh. " +
+          "Default: MESH_INTERNAL with a `workloadSelector`, and otherwise MESH_EXTERNAL.",
+      ).optional(),
+    resolution: z.enum(RESOLUTIONS)
+      .describe(
+        "How endpoints are resolved. Default: STATIC for IP addresses, unix:// or an empty " +
+          "list; DNS for names. Without `endpoints`: STATIC with a workloadSelector, " +
+          "NONE with a wildcard host, otherwise DNS.",
+      ).optional(),
+    endpoints: advised(z.array(endpointSchema), endpointsAdvice)
+      .describe("Endpoints of the service.").optional(),
+    workloadSelector: advised(mapping({ labels: advised(labels, selectorAdvice) }), selectorAdvice)
+      .describe("Selects workloads by label, as an alternative to `endpoints`.").optional(),
+    exportTo: advised(
+      z.array(
+        advised(text("A namespace, . for the service's namespace, or * for all."), exportAdvice),
+      ),
+      exportAdvice,
+    )
+      .describe("Namespaces in which the service is visible. Default: defaults.exportTo.")
+      .optional(),
+    subjectAltNames: z.array(text("A subject alternative name."))
+      .describe("Subject alternative names to verify in the endpoints' certificates.").optional(),
+    labels: labels.optional(),
+    annotations: texts("Annotations. Values must be strings, so quote numbers.").optional(),
+    aliases: z.array(alias).describe("Additional names for clients that connect directly over xDS.")
+      .optional(),
+    subsets: advised(subsetsSchema, mappingAdvice("{ blue: { color: blue } }")).optional(),
+    split: advised(splitSchema, mappingAdvice("{ v1: 80%, v2: 20% }")).optional(),
+    failover: failoverSchema.optional(),
+    toCluster: toClusterSchema.optional(),
+    minHealthy: minHealthySchema.optional(),
+    tls: tlsSchema.optional(),
+    timeout: timeoutSchema.optional(),
+    retries: retriesSchema.optional(),
+    trafficPolicy: advised(trafficPolicySchema, mappingAdvice(POLICY_EXAMPLE)).optional(),
+    healthCheck: healthCheckSchema.describe(
+      "Checks the endpoints and withdraws those that fail. `false` turns off defaults.healthCheck.",
+    ).optional(),
+    tunnel: z.boolean()
+      .describe("`false` sends the real addresses to a sink that has `tunnel`. Default: true.")
+      .optional(),
+  },
+  { neighbours: () => ({ "an endpoint": longEndpoint, "a port": longPort }) },
+);
 
 function enclosingService(): Readonly<Record<string, z.ZodObject>> {
   return { "the service": serviceSchema };

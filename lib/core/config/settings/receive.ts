@@ -87,49 +87,52 @@ const enrol = advised(enrolKeys, () => "write `enrol: {}` to enable it, or remov
   .describe("Lets sites join with a token, renew and be revoked. Default: disabled.")
   .transform(toModel<EnrolSettings>());
 
-const longReceive = mapping({
-  address: address("Address that sources connect to. Required unless `merge` is the only key.")
-    .optional(),
-  tls: serverTls.optional(),
-  insecure: z.boolean().describe(
-    "Allows unauthenticated sources, and plaintext on an address other than loopback.",
-  ).default(false),
-  from: orEmpty(from),
-  enrol: enrol.optional(),
-  serviceRanges: rules(range).describe(
-    "The cluster's Service ranges, in which confined sources may have no endpoint. " +
-      "A Kubernetes sink adds those that it may read.",
-  ).optional(),
-  tunnel: receiveTunnel.optional(),
-  ...bearerKeys,
-  tokens: bearerKeys.tokens.default({}),
-  merge: z.enum(["endpoints", "refuse"]).describe(
-    "Handling of entries with different names but the same host: " +
-      "refuse keeps the first, and endpoints merges their endpoints.",
-  ).default("refuse"),
-  mergeSameName: z.boolean().describe(
-    "With `merge: endpoints`, also merges entries that have the same name. " +
-      "Default: false. Receiver replicas always do.",
-  ).meta({ default: false }).optional(),
-  withdrawAfter: duration(
-    "With `merge: endpoints`, how long a disconnected source's endpoints stay in hosts that " +
-      "other sources also serve. Default: forever.",
-    "5s",
-    "87600h",
-  ).optional(),
-  keep: duration(
-    "How long to keep the resources of a disconnected source. Default: forever.",
-    "1s",
-    "87600h",
-  ).optional(),
-  expect: rules(sourcePattern).describe(
-    "Sources and sites that warm-up waits for. " +
-      "Default: the literal names in `from` and `tokens`, or otherwise the first source.",
-  ).optional(),
-  warmup: warmup.meta({ default: `${DEFAULT_WARMUP / 1000}s` }).transform(toWarmupLimit)
-    .optional(),
-  collections: collections("MCP collections to request. Empty means all."),
-}, { elsewhere: { allow: "use `from` to select the sources that are accepted" } })
+const longReceive = mapping(
+  {
+    address: address("Address that sources connect to. Required unless `merge` is the only key.")
+      .optional(),
+    tls: serverTls.optional(),
+    insecure: z.boolean().describe(
+      "Allows unauthenticated sources, and plaintext on an address other than loopback.",
+    ).default(false),
+    from: orEmpty(from),
+    enrol: enrol.optional(),
+    serviceRanges: rules(range).describe(
+      "The cluster's Service ranges, in which confined sources may have no endpoint. " +
+        "A Kubernetes sink adds those that it may read.",
+    ).optional(),
+    tunnel: receiveTunnel.optional(),
+    ...bearerKeys,
+    tokens: bearerKeys.tokens.default({}),
+    merge: z.enum(["endpoints", "refuse"]).describe(
+      "Handling of entries with different names but the same host: " +
+        "refuse keeps the first, and endpoints merges their endpoints.",
+    ).default("refuse"),
+    mergeSameName: z.boolean().describe(
+      "With `merge: endpoints`, also merges entries that have the same name. " +
+        "Default: false. Receiver replicas always do.",
+    ).meta({ default: false }).optional(),
+    withdrawAfter: duration(
+      "With `merge: endpoints`, how long a disconnected source's endpoints stay in hosts that " +
+        "other sources also serve. Default: forever.",
+      "5s",
+      "87600h",
+    ).optional(),
+    keep: duration(
+      "How long to keep the resources of a disconnected source. Default: forever.",
+      "1s",
+      "87600h",
+    ).optional(),
+    expect: rules(sourcePattern).describe(
+      "Sources and sites that warm-up waits for. " +
+        "Default: the literal names in `from` and `tokens`, or otherwise the first source.",
+    ).optional(),
+    warmup: warmup.meta({ default: `${DEFAULT_WARMUP / 1000}s` }).transform(toWarmupLimit)
+      .optional(),
+    collections: collections("MCP collections to request. Empty means all."),
+  },
+  { elsewhere: { allow: "use `from` to select the sources that are accepted" } },
+)
   // For editors. The loader enforces it in `checkReceive`, which sees the keys as written.
   .meta({ anyOf: [{ required: ["address"] }, { required: ["merge"], maxProperties: 1 }] })
   .transform(({ address, ...rest }): Pick<Settings, "receive" | "merge"> =>

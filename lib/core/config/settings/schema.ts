@@ -126,13 +126,18 @@ const ONLY_SERVICES =
   "an included file may contain only `services`; move settings to the --config file";
 
 /** An included file. Its services are validated separately. */
-export const includedFileSchema = withExtensionKeys(mapping({ services: z.array(z.unknown()) }, {
-  elsewhere: {
-    ...Object.fromEntries(SETTING_KEYS.map((key) => [key, ONLY_SERVICES])),
-    ...NO_VERSION,
-  },
-  otherwise: ANCHORS,
-}));
+export const includedFileSchema = withExtensionKeys(
+  mapping(
+    { services: z.array(z.unknown()) },
+    {
+      elsewhere: {
+        ...Object.fromEntries(SETTING_KEYS.map((key) => [key, ONLY_SERVICES])),
+        ...NO_VERSION,
+      },
+      otherwise: ANCHORS,
+    },
+  ),
+);
 
 /** A `--config` file including its services, for editors. */
 export const wholeFileSchema = withExtensionKeys(mapping({

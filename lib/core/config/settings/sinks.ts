@@ -44,24 +44,27 @@ export const sinkKinds: Kinds<SinkSettings> = new Kinds({
 /** Before an address, this allows a token without TLS. It is no part of the sink's name. */
 const PLAINTEXT_SCHEME = /^http:\/\//i;
 
-const longSink = mapping({
-  name: sinkName.describe("Unique name in logs, metrics and status. Default: the address.")
-    .optional(),
-  address: address(
-    "Address of the sink. Each IP address that the host resolves to gets its own stream. " +
-      "Start it with http:// to send a token to another machine without TLS.",
-  ),
-  ...dialKeys,
-  tls: clientTls(
-    dialKeys.tls.unwrap().in.description!,
-    (value) => value === false ? `for plaintext, ${PLAINTEXT_SINK}` : undefined,
-  ).optional(),
-  heartbeat: duration("Idle time after which a stream is sent a keepalive.", "100ms", "1h")
-    .prefault("30s"),
-  collections: collections("MCP collections that the sink may receive. Empty means all."),
-  wave: wave.default(1),
-  tunnel: sinkTunnel.optional(),
-}, { neighbours: () => sinkKinds.sections }).transform(({ name, ...sink }) => {
+const longSink = mapping(
+  {
+    name: sinkName.describe("Unique name in logs, metrics and status. Default: the address.")
+      .optional(),
+    address: address(
+      "Address of the sink. Each IP address that the host resolves to gets its own stream. " +
+        "Start it with http:// to send a token to another machine without TLS.",
+    ),
+    ...dialKeys,
+    tls: clientTls(
+      dialKeys.tls.unwrap().in.description!,
+      (value) => value === false ? `for plaintext, ${PLAINTEXT_SINK}` : undefined,
+    ).optional(),
+    heartbeat: duration("Idle time after which a stream is sent a keepalive.", "100ms", "1h")
+      .prefault("30s"),
+    collections: collections("MCP collections that the sink may receive. Empty means all."),
+    wave: wave.default(1),
+    tunnel: sinkTunnel.optional(),
+  },
+  { neighbours: () => sinkKinds.sections },
+).transform(({ name, ...sink }) => {
   const address = sink.address.replace(PLAINTEXT_SCHEME, "");
   return { name: name ?? address, ...sink, address };
 })

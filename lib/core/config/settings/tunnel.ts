@@ -13,11 +13,14 @@ const AT_RECEIVER = "set it in `receive.tunnel` of the receiver, and write `tunn
 
 export const sinkTunnel = z.union([
   z.boolean(),
-  mapping({
-    allowLocal: z.boolean().describe(
-      "Lets endpoints from registries and other sources lead to loopback and link-local addresses.",
-    ).default(false),
-  }, { elsewhere: { address: AT_RECEIVER, ports: AT_RECEIVER } }),
+  mapping(
+    {
+      allowLocal: z.boolean().describe(
+        "Lets endpoints from registries and other sources lead to loopback and link-local addresses.",
+      ).default(false),
+    },
+    { elsewhere: { address: AT_RECEIVER, ports: AT_RECEIVER } },
+  ),
 ]).describe(
   "Carries the mesh's traffic to this site's endpoints over an outbound connection. Default: false.",
 ).transform((input): SinkTunnelSettings | undefined => {
@@ -57,22 +60,25 @@ export const trustDomainName = z.string().max(253, "must be at most 253 characte
 const ZTUNNEL_PORTS = [15001, 15006, 15008, 15053];
 
 export const receiveTunnel = advised(
-  mapping({
-    address: expandable("IP address at which the mesh reaches this receiver."),
-    ports: portRange,
-    portsPerSite: quota("Most ports that one site may hold.").default(250),
-    forwarded: z.boolean()
-      .describe(
-        "Whether NAT forwards `address` to this machine. The ports then open on all interfaces.",
-      )
-      .meta({ default: false }).optional(),
-    connectionsPerSite: quota("Most open connections to one site.").default(2048),
-    mesh: z.enum(["ambient"]).describe(
-      "Requires mesh mutual TLS on the ports, and admits only each site's callers. Default: off.",
-    ).optional(),
-    trustDomain: trustDomainName.describe("The mesh's trust domain. Default: cluster.local.")
-      .meta({ default: "cluster.local" }).optional(),
-  }, { elsewhere: { allowLocal: "set it in `tunnel` of the edge's sink" } }),
+  mapping(
+    {
+      address: expandable("IP address at which the mesh reaches this receiver."),
+      ports: portRange,
+      portsPerSite: quota("Most ports that one site may hold.").default(250),
+      forwarded: z.boolean()
+        .describe(
+          "Whether NAT forwards `address` to this machine. The ports then open on all interfaces.",
+        )
+        .meta({ default: false }).optional(),
+      connectionsPerSite: quota("Most open connections to one site.").default(2048),
+      mesh: z.enum(["ambient"]).describe(
+        "Requires mesh mutual TLS on the ports, and admits only each site's callers. Default: off.",
+      ).optional(),
+      trustDomain: trustDomainName.describe("The mesh's trust domain. Default: cluster.local.")
+        .meta({ default: "cluster.local" }).optional(),
+    },
+    { elsewhere: { allowLocal: "set it in `tunnel` of the edge's sink" } },
+  ),
   () => "write { address: 10.0.0.5, ports: 21000-21999 }, or remove `tunnel`",
 ).describe("Forwards connections to the endpoints of edges that ask for it. Default: disabled.")
   .transform(toModel<TunnelSettings>());

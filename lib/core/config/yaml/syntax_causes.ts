@@ -79,8 +79,10 @@ const MISTAKES: readonly Mistake[] = [
   {
     pattern: /(?<=^ {0,200})\t/m,
     reason: /^tab /,
-    explain:
-      () => ["tab characters must not be used in indentation", "replace each tab with spaces"],
+    explain: () => [
+      "tab characters must not be used in indentation",
+      "replace each tab with spaces",
+    ],
   },
   {
     pattern: /(?<=^|[\s[{,])\*(?![A-Za-z_][\w-]*(?:$|[\s,\]}]))[^\s,\]}]*/m,

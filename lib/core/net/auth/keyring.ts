@@ -125,10 +125,10 @@ export class Keyring implements AsyncDisposable {
     const { onProblem, onChange = () => {} } = this.#options;
     await this.#jwts?.[Symbol.asyncDispose]();
     const jwks = jwt && this.#pathOf(jwt.jwks, ["jwt", "jwks"]);
-    this.#jwts = jwks === undefined ? undefined : await JwtKeys.open({ ...jwt!, jwks }, {
-      onProblem: (message) => onProblem(["jwt", "jwks"], message),
-      onChange,
-    });
+    this.#jwts = jwks === undefined ? undefined : await JwtKeys.open(
+      { ...jwt!, jwks },
+      { onProblem: (message) => onProblem(["jwt", "jwks"], message), onChange },
+    );
   }
 
   #pathOf(file: string, setting: KeySetting): string | undefined {

@@ -187,12 +187,15 @@ export class CallLimits {
   #refuse(http2: ServerHttp2Stream, { code, message, limit }: Refusal): void {
     this.reportLimit(limit);
     if (http2.destroyed || http2.closed) return;
-    http2.respond({
-      ":status": 200,
-      "content-type": "application/grpc",
-      "grpc-status": STATUS_CODES[code],
-      "grpc-message": encodeURI(message),
-    }, { endStream: true });
+    http2.respond(
+      {
+        ":status": 200,
+        "content-type": "application/grpc",
+        "grpc-status": STATUS_CODES[code],
+        "grpc-message": encodeURI(message),
+      },
+      { endStream: true },
+    );
     this.#refused.add(http2.resume().once("close", () => this.#refused.delete(http2)));
     this.#cancelRelease?.();
     this.#cancelRelease = scheduleRelease(() => {

@@ -137,10 +137,12 @@ export class ConnectionAcceptor {
       },
       (error) => {
         if (error instanceof ClientLeftError) settled(); // a health probe, for example
-        else {refuse(
+        else {
+          refuse(
             error instanceof HandshakeError ? error.reason : "handshake",
             describeError(error),
-          );}
+          );
+        }
       },
     );
   }

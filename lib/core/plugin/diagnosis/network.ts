@@ -33,9 +33,10 @@ export async function lookUp(
   if (isIP(host) !== 0) return { step: ok("dns", `${host} needs no lookup`), addresses: [host] };
   const find = (signal: AbortSignal) => new NameLookup(() => resolve(host), clock).find(signal);
   try {
-    const addresses = await (timeout === undefined
-      ? find(new AbortController().signal)
-      : within(timeout, clock, find));
+    const addresses =
+      await (timeout === undefined
+        ? find(new AbortController().signal)
+        : within(timeout, clock, find));
     return { step: ok("dns", `${host} resolves to ${listFirst(addresses, 8)}`), addresses };
   } catch (error) {
     const reason = errorMessage(error);

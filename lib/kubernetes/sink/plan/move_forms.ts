@@ -88,16 +88,20 @@ function entryOf({ entry, keptShare, portNames }: MoveForm): Resource {
     const { ports, endpoints } = decoded.entry;
     const names = new Map(ports.map(({ name, number }) => [name, portNames[number]!]));
     const factor = machineWeightFactor(endpoints);
-    return editEntry(entry, { ...decoded, annotations }, {
-      ports: ports.map((port) => ({ ...port, name: names.get(port.name)! })),
-      endpoints: endpoints.map((endpoint) => ({
-        ...endpoint,
-        ports: Object.fromEntries(
-          Object.entries(endpoint.ports).map(([name, to]) => [names.get(name) ?? name, to]),
-        ),
-        weight: (endpoint.weight || 1) * factor,
-      })),
-    });
+    return editEntry(
+      entry,
+      { ...decoded, annotations },
+      {
+        ports: ports.map((port) => ({ ...port, name: names.get(port.name)! })),
+        endpoints: endpoints.map((endpoint) => ({
+          ...endpoint,
+          ports: Object.fromEntries(
+            Object.entries(endpoint.ports).map(([name, to]) => [names.get(name) ?? name, to]),
+          ),
+          weight: (endpoint.weight || 1) * factor,
+        })),
+      },
+    );
   });
 }
 

@@ -191,12 +191,15 @@ export class Planner {
       isKnownCopy: rivals?.knownCopies(asSent),
     });
     const confinement = verdict && withinGoal(verdict, goal?.confinement);
-    const grouped = withSafeGroups({ ...asSent, ...confinement }, {
-      grantsOf,
-      merges: sites !== undefined,
-      isJudged: this.#options.isJudged !== undefined,
-      index: this.#placements,
-    });
+    const grouped = withSafeGroups(
+      { ...asSent, ...confinement },
+      {
+        grantsOf,
+        merges: sites !== undefined,
+        isJudged: this.#options.isJudged !== undefined,
+        index: this.#placements,
+      },
+    );
     if (!isStage) this.#tlsHistory.follow(grouped.input, isAmbient);
     const placeholders = withPlaceholders(grouped.input, this.#tlsHistory, isAmbient);
     const judged = {

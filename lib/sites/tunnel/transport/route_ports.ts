@@ -181,9 +181,11 @@ export class RoutePorts implements AsyncDisposable {
   async #listen(port: RoutePort): Promise<void> {
     const { host, admit } = this.#options;
     try {
-      port.listener = await listenTcp({ host, port: port.number }, {
-        admit: (socket) => admit(socket, port.route, port.number),
-      }, { allowHalfOpen: true, watchEvery: WATCH_INTERVAL * (1 + Math.random()) });
+      port.listener = await listenTcp(
+        { host, port: port.number },
+        { admit: (socket) => admit(socket, port.route, port.number) },
+        { allowHalfOpen: true, watchEvery: WATCH_INTERVAL * (1 + Math.random()) },
+      );
       port.failure = undefined;
     } catch (error) {
       const { code } = ((error as Error).cause ?? {}) as NodeJS.ErrnoException;

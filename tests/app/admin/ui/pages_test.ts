@@ -48,9 +48,11 @@ fullTest(
     );
     const { edge, receiver } = site;
     using istiod = await connectPeer(edge.address, { id: MARKUP });
-    using envoy = await connectPeer(edge.address, { id: "gateway", userAgentName: "envoy" }, {
-      typeUrl: CLUSTER,
-    });
+    using envoy = await connectPeer(
+      edge.address,
+      { id: "gateway", userAgentName: "envoy" },
+      { typeUrl: CLUSTER },
+    );
     await shows(edge, "services", /shop\/orders .* 3 of 4 unconfirmed: prod-us/);
 
     istiod.answer = `no\u202e ${MARKUP}; run: \`pinnace snapshots unpin\``;
@@ -202,9 +204,12 @@ fullTest(
     await edge.run();
     const EDS = "type.googleapis.com/envoy.config.endpoint.v3.ClusterLoadAssignment";
     const endpoints = { typeUrl: EDS, resourceNames: ["outbound|80||a.example"] };
-    using envoy = await connectPeer(edge.address, { id: "web", userAgentName: "envoy" }, {
-      typeUrl: CLUSTER,
-    }, endpoints);
+    using envoy = await connectPeer(
+      edge.address,
+      { id: "web", userAgentName: "envoy" },
+      { typeUrl: CLUSTER },
+      endpoints,
+    );
     using _late = await connectPeer(edge.address, { id: "late" });
     await shows(edge, "services", /shop\/a .* 2 of 2 shop\/b .* 2 of 2 shop\/c .* 2 of 2/);
     await shows(edge, "peers", /web .* Current .* Cluster, ClusterLoadAssignment/);

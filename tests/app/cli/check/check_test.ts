@@ -62,45 +62,49 @@ fullTest("check: each mistake with TLS has its own step and remedy", async () =>
   await using proxy = await TestProxy.start();
   const address = running.receive;
   const works = "tcp tls authorization protocol permissions$";
-  await assertCases(folder, {
-    works: [{ address, tls: edge }, new RegExp(`^files dns ${works}`)],
-    proxied: [{
-      address: address.replace("127.0.0.1", "receiver.example.org"),
-      tls: edge,
-      proxy: `http://127.0.0.1:${proxy.port}`,
-    }, new RegExp(`^files dns proxy ${works.replace("$", " tunnel$")}`)],
-    plaintext: [{ address }, /^dns tcp; failed tls: the port requires TLS.* => set `tls`/],
-    reverse: [
-      { address: running.address, tls: edge },
-      /tcp; failed tls: .*not speak TLS => remove/,
-    ],
-    admin: [{ address: running.admin, tls: edge }, /tcp; failed tls: this is the admin port/],
-    ca: [
-      { address, tls: { ...edge, ca: await folder.write("other.crt", otherCa.cert) } },
-      /tcp; failed tls: .*signed by a CA that is not in ca.* => add the server's CA/,
-    ],
-    name: [
-      { address, tls: { ...edge, serverName: "wrong.example.org" } },
-      /failed tls: .*is for receiver.example.org, 127.0.0.1, not for wrong.* => .*serverName/,
-    ],
-    anonymous: [
-      { address, tls: { ca: edge.ca } },
-      /tcp; failed tls: a client certificate is required => put tls.crt/,
-    ],
-    untrusted: [
-      { address, tls: await files("untrusted", otherCa, "URI:spiffe://example.org/edge") },
-      /tcp; failed tls: your certificate is not signed by a trusted CA/,
-    ],
-    expired: [
-      { address, tls: await files("expired", ca, "URI:spiffe://example.org/edge", past) },
-      /^; failed files: the client certificate .* expired on .* => .*clock, by which today is .*renew it/,
-    ],
-    stranger: [
-      { address, tls: await files("stranger", ca, "URI:spiffe://example.org/other") },
-      /tls; failed authorization: .*example.org\/other: .* => .*add that name to `receive.from`/,
-    ],
-    unreadable: [{ address, tls: { ...edge, key: "none.key" } }, /^; failed files: .*none.key/],
-  }, { services: [service("shop")] });
+  await assertCases(
+    folder,
+    {
+      works: [{ address, tls: edge }, new RegExp(`^files dns ${works}`)],
+      proxied: [{
+        address: address.replace("127.0.0.1", "receiver.example.org"),
+        tls: edge,
+        proxy: `http://127.0.0.1:${proxy.port}`,
+      }, new RegExp(`^files dns proxy ${works.replace("$", " tunnel$")}`)],
+      plaintext: [{ address }, /^dns tcp; failed tls: the port requires TLS.* => set `tls`/],
+      reverse: [
+        { address: running.address, tls: edge },
+        /tcp; failed tls: .*not speak TLS => remove/,
+      ],
+      admin: [{ address: running.admin, tls: edge }, /tcp; failed tls: this is the admin port/],
+      ca: [
+        { address, tls: { ...edge, ca: await folder.write("other.crt", otherCa.cert) } },
+        /tcp; failed tls: .*signed by a CA that is not in ca.* => add the server's CA/,
+      ],
+      name: [
+        { address, tls: { ...edge, serverName: "wrong.example.org" } },
+        /failed tls: .*is for receiver.example.org, 127.0.0.1, not for wrong.* => .*serverName/,
+      ],
+      anonymous: [
+        { address, tls: { ca: edge.ca } },
+        /tcp; failed tls: a client certificate is required => put tls.crt/,
+      ],
+      untrusted: [
+        { address, tls: await files("untrusted", otherCa, "URI:spiffe://example.org/edge") },
+        /tcp; failed tls: your certificate is not signed by a trusted CA/,
+      ],
+      expired: [
+        { address, tls: await files("expired", ca, "URI:spiffe://example.org/edge", past) },
+        /^; failed files: the client certificate .* expired on .* => .*clock, by which today is .*renew it/,
+      ],
+      stranger: [
+        { address, tls: await files("stranger", ca, "URI:spiffe://example.org/other") },
+        /tls; failed authorization: .*example.org\/other: .* => .*add that name to `receive.from`/,
+      ],
+      unreadable: [{ address, tls: { ...edge, key: "none.key" } }, /^; failed files: .*none.key/],
+    },
+    { services: [service("shop")] },
+  );
   assertEquals((await running.status()).sources, []);
 });
 
@@ -132,44 +136,59 @@ fullTest("check: wrong ports, proxies, tokens and permissions", async (t) => {
       address: `status-${status}.example.org:1`,
       proxy: `http://127.0.0.1:${proxy.port}`,
     });
-    const output = await assertCases(folder, {
-      works: [{ address, tokenFile: "all" }, /^files dns tcp authorization protocol permissions$/],
-      refused: [{ address: closed }, /^dns; failed tcp: .*ECONNREFUSED.* => check the port/],
-      noProxy: [
-        { address, proxy: `http://${closed}` },
-        /^dns; failed proxy: .* => start the proxy/,
-      ],
-      p407: [refusing(407), /^dns; failed proxy: the proxy refused: 407 No => add credentials/],
-      p403: [refusing(403), /^dns; failed proxy: .*403 No => have the proxy allow CONNECT/],
-      p503: [refusing(503), /^dns proxy; failed tcp: .*503 No => the proxy could not connect/],
-      xds: [{ address: running.address }, /tcp; failed protocol: this is the xDS port .*`receive`/],
-      admin: [{ address: running.admin }, /tcp; failed protocol: this is the admin port/],
-      web: [{ address: web.address }, /tcp; failed protocol: .* => this is an HTTP server/],
-      noBackend: [
-        { address: noBackend.address },
-        /failed protocol: .*502.* => .*no working backend/,
-      ],
-      noFile: [{ address, tokenFile: "none" }, /^; failed files: the token file .*none /],
-      wrongToken: [
-        { address, tokenFile: await folder.write("wrong", `${TOKEN}-wrong`) },
-        /tcp; failed authorization: UNAUTHENTICATED: unknown token.* => use a token that/,
-      ],
-      unlisted: [
-        { address, tokenFile: "unlisted" },
-        /failed authorization: .* => .*`receive.from`/,
-      ],
-      namespaces: [
-        { address, tokenFile: "shop" },
-        /protocol; failed permissions: shop may not write to bank, only to shop, team-\* =>/,
-      ],
-      filtered: [{ address, tokenFile: "shop" }, /protocol permissions$/],
-      kinds: [{ address, tokenFile: "kinds" }, /failed permissions: .*not accept ServiceEntry =>/],
-    }, { services, peers: [{ match: { sink: "filtered" }, namespaces: ["shop"] }] });
+    const output = await assertCases(
+      folder,
+      {
+        works: [
+          { address, tokenFile: "all" },
+          /^files dns tcp authorization protocol permissions$/,
+        ],
+        refused: [{ address: closed }, /^dns; failed tcp: .*ECONNREFUSED.* => check the port/],
+        noProxy: [
+          { address, proxy: `http://${closed}` },
+          /^dns; failed proxy: .* => start the proxy/,
+        ],
+        p407: [refusing(407), /^dns; failed proxy: the proxy refused: 407 No => add credentials/],
+        p403: [refusing(403), /^dns; failed proxy: .*403 No => have the proxy allow CONNECT/],
+        p503: [refusing(503), /^dns proxy; failed tcp: .*503 No => the proxy could not connect/],
+        xds: [
+          { address: running.address },
+          /tcp; failed protocol: this is the xDS port .*`receive`/,
+        ],
+        admin: [{ address: running.admin }, /tcp; failed protocol: this is the admin port/],
+        web: [{ address: web.address }, /tcp; failed protocol: .* => this is an HTTP server/],
+        noBackend: [
+          { address: noBackend.address },
+          /failed protocol: .*502.* => .*no working backend/,
+        ],
+        noFile: [{ address, tokenFile: "none" }, /^; failed files: the token file .*none /],
+        wrongToken: [
+          { address, tokenFile: await folder.write("wrong", `${TOKEN}-wrong`) },
+          /tcp; failed authorization: UNAUTHENTICATED: unknown token.* => use a token that/,
+        ],
+        unlisted: [
+          { address, tokenFile: "unlisted" },
+          /failed authorization: .* => .*`receive.from`/,
+        ],
+        namespaces: [
+          { address, tokenFile: "shop" },
+          /protocol; failed permissions: shop may not write to bank, only to shop, team-\* =>/,
+        ],
+        filtered: [{ address, tokenFile: "shop" }, /protocol permissions$/],
+        kinds: [
+          { address, tokenFile: "kinds" },
+          /failed permissions: .*not accept ServiceEntry =>/,
+        ],
+      },
+      { services, peers: [{ match: { sink: "filtered" }, namespaces: ["shop"] }] },
+    );
     assert(!output.includes(TOKEN));
     const self = /failed authorization: .* => set a different `instance`/;
-    await assertCases(folder, { self: [{ address, tokenFile: "all" }, self] }, {
-      instance: "receiver",
-    });
+    await assertCases(
+      folder,
+      { self: [{ address, tokenFile: "all" }, self] },
+      { instance: "receiver" },
+    );
     assertEquals((await running.status()).sources, []);
   });
 
@@ -217,11 +236,14 @@ async function entryOf(
   const path = await writeConfig(folder, { sinks: [address], ...more });
   const snapshot = snapshotOf(readConfig(path))!;
   const { settings } = snapshot;
-  return [{ role: "sink", name: "one", kind: "mcp", config: settings.sinks[0]!, plugin: mcp }, {
-    ...{ settings, folder: folder.path, clock: monotonicClock, timeout: undefined },
-    resolve: (host) => Promise.resolve([host]),
-    view: () => snapshot,
-  }];
+  return [
+    { role: "sink", name: "one", kind: "mcp", config: settings.sinks[0]!, plugin: mcp },
+    {
+      ...{ settings, folder: folder.path, clock: monotonicClock, timeout: undefined },
+      resolve: (host) => Promise.resolve([host]),
+      view: () => snapshot,
+    },
+  ];
 }
 
 Deno.test("check: a silent port and a silent resolver run into the time limit", async () => {
@@ -364,10 +386,10 @@ Deno.test("check: a configuration without sinks, or with errors, says so", async
   );
   const path = await writeConfig(folder, { sinks: ["${PINNACE_TEST_UNSET}:9901"] });
   const text = await pinnace("check", path);
-  assertEquals([text.code, text.stdout], [
-    1,
-    "nothing was checked: the configuration has 1 error\n",
-  ]);
+  assertEquals(
+    [text.code, text.stdout],
+    [1, "nothing was checked: the configuration has 1 error\n"],
+  );
   assertStringIncludes(text.stderr, "PINNACE_TEST_UNSET is not set; set PINNACE_TEST_UNSET");
   const { ok, errors } = JSON.parse((await pinnace("check", path, "--format", "json")).stdout);
   assertEquals([ok, errors[0].rule], [false, "config/environment"]);

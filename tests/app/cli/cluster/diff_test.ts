@@ -8,8 +8,7 @@ const SERVICES = `services:
   - { name: a, namespace: shop, hosts: [a.example], ports: [80/HTTP], endpoints: [192.0.2.1] }
 `;
 
-const config = (more = "") =>
-  `sinks:
+const config = (more = "") => `sinks:
   - { name: prod, kubernetes: { kubeconfig: kubeconfig${more} } }
   - { name: hub, address: "127.0.0.1:2", collections: [istio/networking/v1alpha3/gateways] }
 ${SERVICES}`;

@@ -90,10 +90,13 @@ export class StubCluster implements AsyncDisposable {
   addLease(owner: string, secondsAgo: number, namespaces = "shop"): void {
     const annotations = { "pinnace/owner": owner, "pinnace/namespaces": namespaces };
     const labels = { ...MANAGED_BY, "pinnace/owner": ownerLabel(owner) };
-    this.#add("leases", `hub/${leaseName(owner)}`, owner, { annotations, labels }, {
-      holderIdentity: "hub-0/abc/1",
-      renewTime: new Date(NOW - 1000 * secondsAgo).toISOString(),
-    });
+    this.#add(
+      "leases",
+      `hub/${leaseName(owner)}`,
+      owner,
+      { annotations, labels },
+      { holderIdentity: "hub-0/abc/1", renewTime: new Date(NOW - 1000 * secondsAgo).toISOString() },
+    );
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -167,10 +167,10 @@ Deno.test("explain: finds a service by key, name, host, alias, short name or wil
   assertEquals([several.code, several.out], [1, ""]);
   assertEquals(several.err, "error: billing is ambiguous; specify default/billing, shop/billing\n");
   const none = await run("ordres");
-  assertEquals([none.code, none.err], [
-    1,
-    "error: service ordres not found; did you mean orders?\n",
-  ]);
+  assertEquals(
+    [none.code, none.err],
+    [1, "error: service ordres not found; did you mean orders?\n"],
+  );
 });
 
 Deno.test("explain: text output has a section per client type, and --as selects one", async () => {
@@ -212,8 +212,7 @@ Deno.test("explain: docs/api/explain.schema.json is up to date (run deno task sc
 });
 
 Deno.test("explain: HTTP routes are not in effect for a service without an HTTP port", async () => {
-  const config = (protocol: string, kind: string) =>
-    `defaults: { addresses: auto }
+  const config = (protocol: string, kind: string) => `defaults: { addresses: auto }
 services: [{ name: db, hosts: [db.example], ports: [5432/${protocol}], endpoints: [192.0.2.1] }]
 ---
 apiVersion: networking.istio.io/v1

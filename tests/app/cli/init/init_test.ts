@@ -104,16 +104,21 @@ Deno.test("init: a receiver opens only the ports that other machines dial", asyn
 
 Deno.test("init: values stay text in the YAML", async () => {
   await using root = await TempFolder.create();
-  const cases = [["true", "/a: b #c"], ["1e3", "/${HOME}/$&"], ["010", `/"q'\\`], [
-    "no",
-    "/ä\u2028",
-  ]];
+  const cases = [
+    ["true", "/a: b #c"],
+    ["1e3", "/${HOME}/$&"],
+    ["010", `/"q'\\`],
+    ["no", "/ä\u2028"],
+  ];
   for (const [name, tls] of cases as [string, string][]) {
     const flags = ["--tls", tls, "--receiver", "[::1]:1", "--dir", root.at("e"), "--stdout"];
     const config = load(await succeeds("init", "edge", name, ...flags)) as Record<string, unknown>;
-    assertEquals([config.instance, config.sinks], [name, [
-      { name: "receiver", address: "[::1]:1", tls: tls.replaceAll("$", () => "$$") },
-    ]]);
+    assertEquals(
+      [config.instance, config.sinks],
+      [name, [
+        { name: "receiver", address: "[::1]:1", tls: tls.replaceAll("$", () => "$$") },
+      ]],
+    );
   }
   assertEquals(contentOf(root.path), {});
 });

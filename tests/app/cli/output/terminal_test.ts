@@ -30,10 +30,10 @@ Deno.test("terminal: wide characters take two cells and combining marks none", (
 
 Deno.test("terminal: measures and truncates emoji by grapheme", () => {
   assertEquals([widthOf("©"), widthOf("👍🏽"), widthOf("©\ufe0f")], [1, 2, 2]);
-  assertEquals([truncateToWidth("👍🏽👍🏽", 3), truncateToWidth("©\ufe0f©\ufe0f", 3)], [
-    "👍🏽…",
-    "©\ufe0f…",
-  ]);
+  assertEquals(
+    [truncateToWidth("👍🏽👍🏽", 3), truncateToWidth("©\ufe0f©\ufe0f", 3)],
+    ["👍🏽…", "©\ufe0f…"],
+  );
 });
 
 Deno.test("terminal: emits colours only if they are enabled", () => {

@@ -20,12 +20,17 @@ import { fullTest } from "../../../scale.ts";
 import { failureOf, PATIENT, ping } from "./rig.ts";
 
 function addService(cluster: StubCluster, name: string, owner: string, address: string): void {
-  cluster.addEntry(`shop/${name}`, owner, {}, {
-    hosts: [`${name}.shop.svc.cluster.local`],
-    ports: [{ name: "http", number: 80, protocol: "HTTP", targetPort: 8080 }],
-    resolution: "STATIC",
-    endpoints: [{ address }],
-  });
+  cluster.addEntry(
+    `shop/${name}`,
+    owner,
+    {},
+    {
+      hosts: [`${name}.shop.svc.cluster.local`],
+      ports: [{ name: "http", number: 80, protocol: "HTTP", targetPort: 8080 }],
+      resolution: "STATIC",
+      endpoints: [{ address }],
+    },
+  );
 }
 
 async function startCluster(): Promise<StubCluster> {

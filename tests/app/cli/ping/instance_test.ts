@@ -174,12 +174,10 @@ fullTest("ping: a single receiver tells a dead backend from its open tunnel port
 
   const [endpoint] = (await ping("web", ...flags)).endpoints;
   const { site, address, backend, status } = endpoint!;
-  assertEquals([site, address, backend, status], [
-    "fra",
-    mesh.address,
-    `127.0.0.1:${web.port}`,
-    "ok",
-  ]);
+  assertEquals(
+    [site, address, backend, status],
+    ["fra", mesh.address, `127.0.0.1:${web.port}`, "ok"],
+  );
   assertEquals(web.requests, []);
   assertEquals((await ping("web", "--path", "/", ...flags)).endpoints[0]!.httpStatus, 200);
 

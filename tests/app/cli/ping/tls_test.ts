@@ -173,11 +173,10 @@ fullTest("ping: passes a wildcard service that works", async () => {
   const result = async (...args: string[]) => (await ping(...args, ...flagsOf(edge))).result;
 
   for (const name of ["all", "www.all.test", "one", "api.one.test", "plain", "localhost"]) {
-    assertEquals([name, await result(name), await result(name, "--path", "/")], [
-      name,
-      "passed",
-      "passed",
-    ]);
+    assertEquals(
+      [name, await result(name), await result(name, "--path", "/")],
+      [name, "passed", "passed"],
+    );
   }
   assertMatch(one.requests[0]!, /^host: api.one.test\r$/im);
   assertEquals(web.requests, ["pinnace-ping.plain.test/", "localhost/"]);

@@ -81,38 +81,44 @@ Deno.test("probe options: derives subscriptions from the client type, names and 
   const good: [string, Partial<ProbeFlags>, Record<string, unknown>][] = [
     ["no flags default to MCP", {}, { protocol: "mcp", as: undefined, walks: false }],
     ["--as defaults to ADS", { as: "envoy" }, { protocol: "ads", types: envoy, walks: true }],
-    ["--protocol overrides the default", { as: "dubbo", protocol: "ads-delta" }, {
-      protocol: "ads-delta",
-      walks: true,
-    }],
-    ["--as grpc subscribes to its targets", { as: "grpc", resource: ["t", "t"] }, {
-      types: [["LDS", ["t"]], ["RDS", []], ["CDS", []], ["EDS", []]],
-      walks: true,
-    }],
-    ["an xDS type implies --as envoy", { type: ["CDS"] }, {
-      protocol: "ads",
-      as: "envoy",
-      types: [["CDS", "all"]],
-      walks: false,
-    }],
-    ["a type can be a name, a message name or a type URL", {
-      type: ["Listener", "type.googleapis.com/envoy.config.listener.v3.Listener"],
-      collection: ["envoy.config.listener.v3.Listener"],
-    }, { types: [["LDS", "all"]] }],
-    ["--resource selects names of a type", { type: ["rds"], resource: ["80"] }, {
-      types: [["RDS", ["80"]]],
-      walks: false,
-    }],
-    ["EDS without names follows the clusters", { type: ["EDS"] }, {
-      types: envoy,
-      walks: true,
-      shown: ["EDS"],
-    }],
-    ["--resource also selects Istio resources", {
-      type: ["ServiceEntry"],
-      protocol: "ads",
-      resource: ["shop/a"],
-    }, { as: undefined, types: [["networking.istio.io/v1/ServiceEntry", ["shop/a"]]] }],
+    [
+      "--protocol overrides the default",
+      { as: "dubbo", protocol: "ads-delta" },
+      { protocol: "ads-delta", walks: true },
+    ],
+    [
+      "--as grpc subscribes to its targets",
+      { as: "grpc", resource: ["t", "t"] },
+      { types: [["LDS", ["t"]], ["RDS", []], ["CDS", []], ["EDS", []]], walks: true },
+    ],
+    [
+      "an xDS type implies --as envoy",
+      { type: ["CDS"] },
+      { protocol: "ads", as: "envoy", types: [["CDS", "all"]], walks: false },
+    ],
+    [
+      "a type can be a name, a message name or a type URL",
+      {
+        type: ["Listener", "type.googleapis.com/envoy.config.listener.v3.Listener"],
+        collection: ["envoy.config.listener.v3.Listener"],
+      },
+      { types: [["LDS", "all"]] },
+    ],
+    [
+      "--resource selects names of a type",
+      { type: ["rds"], resource: ["80"] },
+      { types: [["RDS", ["80"]]], walks: false },
+    ],
+    [
+      "EDS without names follows the clusters",
+      { type: ["EDS"] },
+      { types: envoy, walks: true, shown: ["EDS"] },
+    ],
+    [
+      "--resource also selects Istio resources",
+      { type: ["ServiceEntry"], protocol: "ads", resource: ["shop/a"] },
+      { as: undefined, types: [["networking.istio.io/v1/ServiceEntry", ["shop/a"]]] },
+    ],
   ];
   for (const [title, extra, expected] of good) {
     await t.step(title, () => {

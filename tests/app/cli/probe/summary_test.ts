@@ -85,10 +85,10 @@ Deno.test("probe summary: a route shows its domains, match and destination", () 
             match: { prefix: "/p/", headers: [{ name: "user" }] },
             route: {
               weightedClusters: {
-                clusters: [{ name: "v1", weight: { value: 80 } }, {
-                  name: "v2",
-                  weight: { value: 20 },
-                }],
+                clusters: [
+                  { name: "v1", weight: { value: 80 } },
+                  { name: "v2", weight: { value: 20 } },
+                ],
               },
             },
           },

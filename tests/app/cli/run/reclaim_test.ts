@@ -65,8 +65,8 @@ Deno.test("reclaim: starts no worker once it is stopped", async () => {
 async function heapAfterCollecting(bytes: number): Promise<number> {
   const program = `
     import { collectEverywhere } from "${
-    import.meta.resolve("../../../../lib/app/daemon/garbage.ts")
-  }";
+      import.meta.resolve("../../../../lib/app/daemon/garbage.ts")
+    }";
     const kept = [];
     await collectEverywhere();
     while (Deno.memoryUsage().heapUsed < ${bytes}) kept.push(new Array(40_000).fill(0));

@@ -38,10 +38,10 @@ services: [{ name: web, ports: [80/HTTP], endpoints: [10.0.0.${n}] }]
     async () => /pod-2 .* connected /.test((await sources("list")).stdout),
   );
   for (
-    const [name, error] of [["pod-2", "pod-2 is connected"], [
-      "a/%2F?",
-      "unknown source a/%2F?;",
-    ]] as const
+    const [name, error] of [
+      ["pod-2", "pod-2 is connected"],
+      ["a/%2F?", "unknown source a/%2F?;"],
+    ] as const
   ) {
     const { code, stderr } = await sources("forget", name);
     assertEquals(code, 1);

@@ -65,10 +65,10 @@ Deno.test("status: exits 1 for an unreachable, incompatible or invalid address",
   assertEquals(await another.code, 1);
   assertStringIncludes(another.err.text, "not a compatible Pinnace version");
   const wrong = start({ admin: "localhost" });
-  assertEquals([await wrong.code, wrong.err.text], [
-    1,
-    'error: invalid address "localhost": expected host:port, such as 127.0.0.1:15014\n',
-  ]);
+  assertEquals(
+    [await wrong.code, wrong.err.text],
+    [1, 'error: invalid address "localhost": expected host:port, such as 127.0.0.1:15014\n'],
+  );
 });
 
 Deno.test("status: reads the token for a non-loopback listener from a file or the store", async () => {
@@ -220,10 +220,13 @@ Deno.test("snapshots list: shows held local and source updates, with names escap
     sources: [{ ...edge!, name: "edge\x1b[2J" }],
   }));
   const { code, stdout } = await pinnace("snapshots", "list", "--admin", server.address);
-  assertEquals([code, stdout.split("\n")], [0, [
-    `${shown.rollout.waves[0]!.snapshot}  not in the history  wave 1 (settled)`,
-    "held  needs confirmation: it would remove too much",
-    "h1  needs confirmation (edge\\u{1b}[2J): it would remove too much",
-    "",
-  ]]);
+  assertEquals(
+    [code, stdout.split("\n")],
+    [0, [
+      `${shown.rollout.waves[0]!.snapshot}  not in the history  wave 1 (settled)`,
+      "held  needs confirmation: it would remove too much",
+      "h1  needs confirmation (edge\\u{1b}[2J): it would remove too much",
+      "",
+    ]],
+  );
 });

@@ -83,21 +83,24 @@ Deno.test("status table: does not truncate without a terminal", () => {
 Deno.test("status table: escapes control characters from peers", () => {
   const evil = "\x1b]0;title\x07\x1b[2J\r\nfake line\u202e";
   const all = status();
-  const shown = lines({
-    instance: evil,
-    peers: peerOf({
-      node: evil,
-      identity: evil,
-      sink: evil,
-      subscriptions: [
-        subscription(evil, { sentVersion: evil, ackedVersion: evil, lastNack: evil }),
-      ],
-    }),
-    sinks: [{ name: evil, address: evil, unresolved: evil, links: [] }],
-    sources: [{ ...all.sources[0]!, name: evil, refused: { at: all.startedAt, message: evil } }],
-    alerts: [{ kind: evil, since: all.startedAt, message: evil }],
-    events: [{ ...all.events[0]!, causes: [{ kind: "source", name: evil }] }],
-  }, { verbose: true });
+  const shown = lines(
+    {
+      instance: evil,
+      peers: peerOf({
+        node: evil,
+        identity: evil,
+        sink: evil,
+        subscriptions: [
+          subscription(evil, { sentVersion: evil, ackedVersion: evil, lastNack: evil }),
+        ],
+      }),
+      sinks: [{ name: evil, address: evil, unresolved: evil, links: [] }],
+      sources: [{ ...all.sources[0]!, name: evil, refused: { at: all.startedAt, message: evil } }],
+      alerts: [{ kind: evil, since: all.startedAt, message: evil }],
+      events: [{ ...all.events[0]!, causes: [{ kind: "source", name: evil }] }],
+    },
+    { verbose: true },
+  );
   // deno-lint-ignore no-control-regex
   for (const line of shown) assert(!/[\x00-\x1f\x7f-\x9f\u202e]/.test(line), JSON.stringify(line));
 });

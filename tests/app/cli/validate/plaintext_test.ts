@@ -38,8 +38,8 @@ function egress(match = "", fields = ""): string {
     "VirtualService",
     `hosts: [${HOST}], gateways: [mesh, istio-system/own], ${fields} http: [
       { match: [{ gateways: [mesh], ${match} }], ${
-      to(80, "egress.istio-system.svc.cluster.local")
-    } },
+        to(80, "egress.istio-system.svc.cluster.local")
+      } },
       { match: [{ gateways: [istio-system/own] }], ${to(80)} }]`,
   );
 }

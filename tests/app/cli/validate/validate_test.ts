@@ -38,13 +38,16 @@ Deno.test("validate: sorts findings by file and line", async () => {
     ...["validate", "--config", dir.path, "--format", "json"],
   );
   const { findings, ...counts } = findingsReportSchema.parse(JSON.parse(stdout));
-  assertEquals([code, counts], [0, {
-    files: 2,
-    services: 3,
-    manifests: 0,
-    errors: 0,
-    warnings: findings.length,
-  }]);
+  assertEquals(
+    [code, counts],
+    [0, {
+      files: 2,
+      services: 3,
+      manifests: 0,
+      errors: 0,
+      warnings: findings.length,
+    }],
+  );
   const places = findings.map(({ file = "", line }) => `${file.split("/").at(-1)}:${line}`);
   assertEquals(places, places.toSorted());
   assertEquals(new Set(places).size, 3);

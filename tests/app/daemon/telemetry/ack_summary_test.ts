@@ -87,10 +87,11 @@ Deno.test("ack summary: a silent peer does not delay later summaries", async () 
     observer.event(peer(2), ack("a"), 7);
     await clock.advance(100);
   }
-  assertEquals(summaries.slice(1).map(({ acks, waiting }) => [acks, waiting]), [[1, 0], [1, 0], [
-    1,
-    0,
-  ]]);
+  assertEquals(summaries.slice(1).map(({ acks, waiting }) => [acks, waiting]), [
+    [1, 0],
+    [1, 0],
+    [1, 0],
+  ]);
 });
 
 Deno.test("ack summary: under continuous changes, counts only overdue peers as waiting", async () => {

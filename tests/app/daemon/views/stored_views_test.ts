@@ -260,10 +260,10 @@ Deno.test("stored views: another build, or an unknown one, uses none", async () 
     {
       await using run = await ViewRun.start(disk, WORLD, { programId });
       await run.viewOf(IN_B);
-      assertEquals([run.logged.includes("serving a stored view"), run.views.restrictions.isCold], [
-        false,
-        false,
-      ]);
+      assertEquals(
+        [run.logged.includes("serving a stored view"), run.views.restrictions.isCold],
+        [false, false],
+      );
     }
     const kept = pathsOf(disk).filter((path) => before.includes(path));
     assertEquals([pathsOf(disk).length, kept], [2, files === "kept" ? before : []]);

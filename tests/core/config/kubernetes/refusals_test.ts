@@ -31,11 +31,10 @@ const errors = (findings: readonly string[]) =>
 
 Deno.test("replica: does not start with a refused setting, in one main file or several", () => {
   for (const [first, rest, column] of REFUSED) {
-    const layouts = [{ "a.yaml": first + rest }, {
-      "a.yaml": first,
-      "b.yaml": rest,
-      "c.yaml": "log: {}\n",
-    }];
+    const layouts = [
+      { "a.yaml": first + rest },
+      { "a.yaml": first, "b.yaml": rest, "c.yaml": "log: {}\n" },
+    ];
     for (const files of layouts) {
       using one = loaded({ ...files, "none/.keep": "" });
       assertEquals(errors(one.findings()), [`a.yaml:1:${column}: error [config/replica]`], first);
@@ -79,12 +78,10 @@ Deno.test("replica: keeps its last good settings, also after a restart, while ot
   for (const each of [one, restarted]) {
     assertEquals(each.names(), []);
     const { push, receive, sinks } = each.last!.settings!;
-    assertEquals([push.guard, push.waves, receive!.from.length, sinks.length], [
-      1,
-      undefined,
-      1,
-      1,
-    ]);
+    assertEquals(
+      [push.guard, push.waves, receive!.from.length, sinks.length],
+      [1, undefined, 1, 1],
+    );
     assertEquals(brief(each.findings()), [
       "b.yaml:1:9: error [config/replica]",
       "s.yaml:1:1: error [config/replica]",
@@ -129,9 +126,12 @@ Deno.test("shared owner: rejects two sinks that would delete each other's object
   ] as const;
   for (const [a, b] of clashes) {
     using one = loaded({ "c.yaml": pair(a, b) });
-    assertEquals([brief(one.findings()), one.last!.usable], [[
-      "c.yaml:3:3: error [config/duplicate]",
-    ], false]);
+    assertEquals(
+      [brief(one.findings()), one.last!.usable],
+      [[
+        "c.yaml:3:3: error [config/duplicate]",
+      ], false],
+    );
   }
   const distinct = [
     ["", "owner: b"],

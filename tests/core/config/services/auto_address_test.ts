@@ -111,8 +111,7 @@ services:
 });
 
 Deno.test("virtual IPs: the key in the remedy of a collision ends it, as it is printed", async () => {
-  const services = (keys: string) =>
-    `defaults: { namespace: shop }
+  const services = (keys: string) => `defaults: { namespace: shop }
 services:
   - { name: db-6463, ports: 5432, endpoints: 192.0.2.1 }
   - { name: db-18261, ports: 5432, endpoints: 192.0.2.2, ${keys} }

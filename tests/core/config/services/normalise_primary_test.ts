@@ -84,9 +84,15 @@ Deno.test("primary: the user's own VirtualService follows it, or a warning says 
   });
   const route = [{ destination: { host: HOST } }];
   const followed = load({ services: [DATABASE] }, own({ tcp: [{ route }] }));
-  assertEquals([followed.findings, followed.routes.map(({ tcp }) => tcp)], [[], [[{
-    route: TWICE,
-  }]]]);
+  assertEquals(
+    [followed.findings, followed.routes.map(({ tcp }) => tcp)],
+    [
+      [],
+      [[{
+        route: TWICE,
+      }]],
+    ],
+  );
   const ports = ["5432/TCP", "6432/TCP"];
   const partly = own({ tcp: [{ match: [{ port: 6432 }], route }] });
   assertEquals(load({ services: [{ ...DATABASE, ports }] }, partly).findings, [

@@ -42,10 +42,10 @@ include:
 
 Deno.test("include: classifies each item as a file or a server", () => {
   const items = input("include: [a, 'xds://b:1', { xds: 'c:1' }, './xds:/d']").include!;
-  assertEquals(includedFiles(items), [{ pattern: "a", index: 0 }, {
-    pattern: "./xds:/d",
-    index: 3,
-  }]);
+  assertEquals(includedFiles(items), [
+    { pattern: "a", index: 0 },
+    { pattern: "./xds:/d", index: 3 },
+  ]);
   assertEquals(includedServers(items).map(({ url }) => url), ["xds://b:1", "xds://c:1"]);
 });
 

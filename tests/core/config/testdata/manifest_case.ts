@@ -10,8 +10,7 @@ import { emptySnapshot, type Snapshot } from "../../../../lib/core/snapshot/snap
 import { TempFolder } from "./temp_folder.ts";
 
 /** Returns a ServiceEntry manifest for `host`. */
-export const entry = (name: string, host: string, more = "") =>
-  `apiVersion: networking.istio.io/v1
+export const entry = (name: string, host: string, more = "") => `apiVersion: networking.istio.io/v1
 kind: ServiceEntry
 metadata: { name: ${name} }
 spec:

@@ -136,11 +136,10 @@ Deno.test("deleted files: services stay for 2 s so that the files can come back"
   using site = tracked(FOLDER);
   site.folder.remove("s/a.yaml");
   site.folder.remove("s/b.yaml");
-  assertEquals([site.names(), site.last!.ok, site.last!.unfinished?.wait], [
-    ["a", "b"],
-    true,
-    2000,
-  ]);
+  assertEquals(
+    [site.names(), site.last!.ok, site.last!.unfinished?.wait],
+    [["a", "b"], true, 2000],
+  );
   site.clock.now = 1999;
   site.folder.write("s/a.yaml", services("a"));
   assertEquals([site.load().changes, site.last!.findings], [[], []]);

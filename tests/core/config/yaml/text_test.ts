@@ -46,11 +46,10 @@ Deno.test("size: parses decimal and binary units, and formats binary ones", () =
   for (const text of ["", "5", "16m", "1g", "8Mb", "5b", "1e3B", "-1KiB", "MiB"]) {
     assertEquals(parseSize(text), undefined, text);
   }
-  assertEquals([formatSize(12), formatSize(1536), formatSize(33_554_432)], [
-    "12 bytes",
-    "1.5 KiB",
-    "32 MiB",
-  ]);
+  assertEquals(
+    [formatSize(12), formatSize(1536), formatSize(33_554_432)],
+    ["12 bytes", "1.5 KiB", "32 MiB"],
+  );
 });
 
 Deno.test("address: parses host:port, with IPv6 in brackets", () => {

@@ -16,10 +16,10 @@ Deno.test("JWT: accepts only current tokens with a trusted key, issuer and audie
   await using folder = await TempFolder.create();
   const rsa = new Issuer("RS256");
   const path = await folder.write("jwks", jwks(first, rsa));
-  await using keys = await JwtKeys.open({ ...TRUST, jwks: path }, {
-    onProblem() {},
-    onChange() {},
-  });
+  await using keys = await JwtKeys.open(
+    { ...TRUST, jwks: path },
+    { onProblem() {}, onChange() {} },
+  );
   const now = Date.now() / 1000;
   const [head, body, signature] = first.issue("a").split(".");
   const shared = `${part({ alg: "HS256" })}.${body}`;
@@ -47,11 +47,10 @@ Deno.test("JWT: reloads keys, keeps them if the file is invalid, drops them if i
   await using folder = await TempFolder.create();
   const path = await folder.write("jwks", jwks(first));
   let [problem, changes] = ["", 0];
-  await using keys = await JwtKeys.open({ ...TRUST, jwks: path }, {
-    poll: 10,
-    onProblem: (message) => problem = message ?? "",
-    onChange: () => changes++,
-  });
+  await using keys = await JwtKeys.open(
+    { ...TRUST, jwks: path },
+    { poll: 10, onProblem: (message) => problem = message ?? "", onChange: () => changes++ },
+  );
   const both = async () => [
     await subjectOrError(keys, first.issue("a")),
     await subjectOrError(keys, second.issue("b")),
@@ -60,10 +59,10 @@ Deno.test("JWT: reloads keys, keeps them if the file is invalid, drops them if i
   await until("the new key is loaded", () => changes === 2);
   assertEquals(await both(), ["a", "b"]);
   for (
-    const [text, logged] of [["{", "not a JWK Set"], [
-      '{"keys":[{"k":"x"}]}',
-      "symmetric key",
-    ]] as const
+    const [text, logged] of [
+      ["{", "not a JWK Set"],
+      ['{"keys":[{"k":"x"}]}', "symmetric key"],
+    ] as const
   ) {
     await folder.write("jwks", text);
     await until(logged, () => problem.includes(logged));

@@ -39,10 +39,10 @@ Deno.test("stream authorizer: retries if the rules change mid-check, and denies 
 Deno.test("TLS server: evicts only connections whose CA is removed or whose certificate expires", async () => {
   const reasons: string[] = [];
   let ahead = 0;
-  await using bench = await Bench.open({ ...mutual, ca: authority.cert + otherAuthority.cert }, {
-    onEvicted: (_, reason) => reasons.push(reason),
-    wallClock: () => Date.now() + ahead,
-  });
+  await using bench = await Bench.open(
+    { ...mutual, ca: authority.cert + otherAuthority.cert },
+    { onEvicted: (_, reason) => reasons.push(reason), wallClock: () => Date.now() + ahead },
+  );
   const intermediate = await authority.subordinate("Below");
   const leaf = await intermediate.issue({ names: "DNS:below.example" });
   await using direct = bench.dial(client);

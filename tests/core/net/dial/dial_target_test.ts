@@ -76,16 +76,23 @@ Deno.test("dial target: :authority names the sink, with or without a proxy", asy
   const hosts: string[] = [];
   const filters: Http2Filter[] = [];
   const hooked = new HookedServer({});
-  hooked.server.addService({ Stream: rawMethod(PATH, true) }, {
-    Stream: (call: grpc.ServerDuplexStream<Uint8Array, Uint8Array>) =>
-      void hosts.push(call.getHost()),
-  });
-  await using listener = await listen({ host: "127.0.0.1", port: 0 }, {
-    inject: (filter) => {
-      filters.push(filter);
-      hooked.inject(filter);
+  hooked.server.addService(
+    { Stream: rawMethod(PATH, true) },
+    {
+      Stream: (call: grpc.ServerDuplexStream<Uint8Array, Uint8Array>) =>
+        void hosts.push(call.getHost()),
     },
-  }, { now });
+  );
+  await using listener = await listen(
+    { host: "127.0.0.1", port: 0 },
+    {
+      inject: (filter) => {
+        filters.push(filter);
+        hooked.inject(filter);
+      },
+    },
+    { now },
+  );
   await using proxy = await TestProxy.start();
   const { port } = listener.address;
   for (const options of [{}, { proxy: { host: "127.0.0.1", port: proxy.port } }]) {

@@ -62,10 +62,10 @@ Deno.test("DNS cache: resolves a new name immediately, and sorts and deduplicate
   assertEquals(harness.cache.setNames(["a.example"]), 0);
   await settle();
   assertEquals(harness.cache.get("a.example"), ["192.0.2.10", "192.0.2.9", "2001:db8::1"]);
-  assertEquals([harness.cache.get("b.example"), harness.cache.status("b.example")], [
-    undefined,
-    undefined,
-  ]);
+  assertEquals(
+    [harness.cache.get("b.example"), harness.cache.status("b.example")],
+    [undefined, undefined],
+  );
   assertEquals(harness.changes, [["a.example"]]);
 });
 
@@ -240,9 +240,10 @@ Deno.test("DNS cache: resolves an IP address to itself through shared lookups", 
   });
   cache.setNames(["192.0.2.1", "2001:db8::1"]);
   await settle();
-  assertEquals([cache.get("192.0.2.1"), cache.get("2001:db8::1")], [["192.0.2.1"], [
-    "2001:db8::1",
-  ]]);
+  assertEquals(
+    [cache.get("192.0.2.1"), cache.get("2001:db8::1")],
+    [["192.0.2.1"], ["2001:db8::1"]],
+  );
   assertEquals(changes, ["192.0.2.1", "2001:db8::1"]);
 });
 

@@ -46,14 +46,17 @@ Deno.test("grpc-js internals: destroys a session when its connection closes", as
     hooked.inject(filter);
   };
   let session: Http2Session | undefined;
-  hooked.server.addService({ [PATH]: rawMethod(PATH, true) }, {
-    [PATH]: () => {
-      const { stream } = hooked.transport();
-      session = stream.session;
-      stream.respond({ ":status": 200 });
-      stream.write(new Uint8Array(30_000));
+  hooked.server.addService(
+    { [PATH]: rawMethod(PATH, true) },
+    {
+      [PATH]: () => {
+        const { stream } = hooked.transport();
+        session = stream.session;
+        stream.respond({ ":status": 200 });
+        stream.write(new Uint8Array(30_000));
+      },
     },
-  });
+  );
   const client = http2.connect(`http://127.0.0.1:${serving.port}`);
   client.on("error", () => {});
   const request = client.request({

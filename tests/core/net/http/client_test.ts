@@ -77,10 +77,10 @@ Deno.test("HTTP client: an HTTP proxy forwards http and tunnels https", async ()
   const target = await secureTarget(folder, peer.port);
   assertEquals(await get({ ...target, proxy: { ...proxy, port: tunnel.port } }), []);
   assertMatch(tunnel.heads.join(), /^CONNECT .*Basic dTpw/s);
-  assertEquals([tunnel.heads.join().includes("hush"), peer.received.includes("dTpw")], [
-    false,
-    false,
-  ]);
+  assertEquals(
+    [tunnel.heads.join().includes("hush"), peer.received.includes("dTpw")],
+    [false, false],
+  );
 });
 
 Deno.test("HTTP client: reaches http and https through a SOCKS5 proxy with a password", async () => {

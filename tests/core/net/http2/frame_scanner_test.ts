@@ -165,11 +165,10 @@ Deno.test("frame scanner: truncates GOAWAY debug data", () => {
 
 for (const side of ["server", "client"] as const) {
   for (
-    const [what, request, answer] of [["PING", ping(), pingAck()], [
-      "SETTINGS",
-      settings(Uint8Array.of(0, 4, 0, 1, 0, 0)),
-      settingsAck(),
-    ]] as const
+    const [what, request, answer] of [
+      ["PING", ping(), pingAck()],
+      ["SETTINGS", settings(Uint8Array.of(0, 4, 0, 1, 0, 0)), settingsAck()],
+    ] as const
   ) {
     Deno.test(`frame scanner: ${side}: passes one ${what} ACK per ${what} sent`, () => {
       for (const outbound of allSplits(concat(request, data(1, bytes(20)), request))) {
@@ -327,10 +326,10 @@ Deno.test("frame scanner: passes nothing after a violation", () => {
 });
 
 const anyFrame = fc.record({
-  type: fc.oneof({ weight: 8, arbitrary: fc.integer({ min: 0, max: 11 }) }, {
-    weight: 1,
-    arbitrary: fc.integer({ min: 0, max: 255 }),
-  }),
+  type: fc.oneof(
+    { weight: 8, arbitrary: fc.integer({ min: 0, max: 11 }) },
+    { weight: 1, arbitrary: fc.integer({ min: 0, max: 255 }) },
+  ),
   flags: fc.constantFrom(0, 1, 4, 5, 255),
   stream: fc.constantFrom(0, 0, 1, 1, 2, 3, 0x7fff_ffff),
   length: fc.oneof(fc.constantFrom(0, 4, 5, 6, 8), fc.integer({ min: 0, max: 60 })),

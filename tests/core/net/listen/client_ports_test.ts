@@ -31,11 +31,10 @@ Deno.test("client budgets: no handshake starts for a peer that left while it wai
   turns.exhaust("127.0.0.1");
   let handshakes = 0;
   const secure = () => new Promise<never>(() => handshakes++);
-  const acceptor = new ConnectionAcceptor({ inject() {} }, {
-    now,
-    scheduler: turns.scheduler,
-    secure,
-  });
+  const acceptor = new ConnectionAcceptor(
+    { inject() {} },
+    { now, scheduler: turns.scheduler, secure },
+  );
   await using pair = await socketPair();
   acceptor.admit(pair.near);
   pair.near.push(PREFACE); // as the runtime does for data and for a FIN

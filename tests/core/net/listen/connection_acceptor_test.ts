@@ -14,15 +14,20 @@ class Bench implements AsyncDisposable {
   readonly #acceptor: ConnectionAcceptor;
 
   constructor(options: Partial<ListenOptions>) {
-    this.#acceptor = new ConnectionAcceptor({ inject() {} }, {
-      now,
-      secure: (socket) =>
-        // The handshake never completes.
-        new Promise((_, reject) => socket.once("close", () => reject(new ClientLeftError("gone")))),
-      hooks: { refused: (reason, address) => void this.refused.push(`${reason} ${address}`) },
-      prefaceDeadline: 60_000,
-      ...options,
-    });
+    this.#acceptor = new ConnectionAcceptor(
+      { inject() {} },
+      {
+        now,
+        secure: (socket) =>
+          // The handshake never completes.
+          new Promise((_, reject) =>
+            socket.once("close", () => reject(new ClientLeftError("gone")))
+          ),
+        hooks: { refused: (reason, address) => void this.refused.push(`${reason} ${address}`) },
+        prefaceDeadline: 60_000,
+        ...options,
+      },
+    );
   }
 
   open(address: string, count = 1): net.Socket[] {

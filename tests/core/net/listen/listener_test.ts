@@ -19,16 +19,19 @@ class Bench implements AsyncDisposable {
   #port = 0;
 
   constructor(options: Partial<ListenOptions> = {}) {
-    this.#listener = listen({ host: "127.0.0.1", port: 0 }, {
-      inject: (filter) => void this.filters.push(filter),
-    }, {
-      now,
-      hooks: {
-        refused: (reason, address) => void this.events.push(`refused ${reason} ${address}`),
-        violation: ({ reason }, address) => void this.events.push(`violation ${reason} ${address}`),
+    this.#listener = listen(
+      { host: "127.0.0.1", port: 0 },
+      { inject: (filter) => void this.filters.push(filter) },
+      {
+        now,
+        hooks: {
+          refused: (reason, address) => void this.events.push(`refused ${reason} ${address}`),
+          violation: ({ reason }, address) =>
+            void this.events.push(`violation ${reason} ${address}`),
+        },
+        ...options,
       },
-      ...options,
-    });
+    );
   }
 
   async dial(head: Uint8Array = new Uint8Array()): Promise<RawPeer> {
@@ -129,11 +132,10 @@ Deno.test("listener: ports share one connection limit, with slots reserved for e
   await until(() => other.filters.length === 1, "the other port accepts one connection");
   await using second = await other.dial(PREFACE);
   await until(() => second.closed, "the other port refuses a second connection");
-  assertEquals([one.events, other.events, limiter.taken], [
-    ["refused connections 127.0.0.1"],
-    ["refused connections 127.0.0.1"],
-    8,
-  ]);
+  assertEquals(
+    [one.events, other.events, limiter.taken],
+    [["refused connections 127.0.0.1"], ["refused connections 127.0.0.1"], 8],
+  );
 });
 
 Deno.test("listener: reports a port in use, with its address", async () => {
@@ -183,9 +185,11 @@ Deno.test("listener: accepts IPv6 addresses with and without brackets", async ()
 
 Deno.test("listener: closing stops accepting and drops only connections without a preface", async () => {
   const filters: Http2Filter[] = [];
-  const listener = await listen({ host: "127.0.0.1", port: 0 }, {
-    inject: (filter) => void filters.push(filter),
-  }, { now });
+  const listener = await listen(
+    { host: "127.0.0.1", port: 0 },
+    { inject: (filter) => void filters.push(filter) },
+    { now },
+  );
   const { port } = listener.address;
   await using ready = new RawPeer(port);
   ready.socket.write(PREFACE);
@@ -210,10 +214,10 @@ Deno.test("listener: labels each connection with the configured listener address
     () => named.filters.length + nameless.filters.length === 2,
     "both connections are accepted",
   );
-  assertEquals([named.filters[0]!.listener, nameless.filters[0]!.listener], [
-    "0.0.0.0:15010",
-    undefined,
-  ]);
+  assertEquals(
+    [named.filters[0]!.listener, nameless.filters[0]!.listener],
+    ["0.0.0.0:15010", undefined],
+  );
 });
 
 Deno.test("listener: runs the TLS handshake before the preface", async () => {

@@ -134,18 +134,22 @@ Deno.test("listener: stays alive while it is probed, until it is closed", async 
     admitted++;
     return Promise.resolve({ socket });
   };
-  const listener = await listen({ host: "0.0.0.0", port: 0 }, {
-    inject: (filter) => {
-      injected++;
-      filter.destroy();
+  const listener = await listen(
+    { host: "0.0.0.0", port: 0 },
+    {
+      inject: (filter) => {
+        injected++;
+        filter.destroy();
+      },
     },
-  }, {
-    now,
-    watchEvery: 5,
-    prefaceDeadline: 600_000,
-    secure,
-    hooks: { refused: () => injected = -1000 },
-  });
+    {
+      now,
+      watchEvery: 5,
+      prefaceDeadline: 600_000,
+      secure,
+      hooks: { refused: () => injected = -1000 },
+    },
+  );
   assert(listener.alive);
   for (let i = 1; i <= 5; i++) {
     await using peer = new RawPeer(listener.address.port);

@@ -175,9 +175,11 @@ export const CHAINS: Cases = {
     subject: "/CN=cert0",
   }, leaf()),
   ...atEveryLevel("expired", EXPIRED, { refusal: /expired on 2021-01-01T00:00:00Z/ }),
-  ...atEveryLevel("not yet valid", { signing: ["-startdate", stamp(DAY)] }, {
-    refusal: /not valid before/,
-  }),
+  ...atEveryLevel(
+    "not yet valid",
+    { signing: ["-startdate", stamp(DAY)] },
+    { refusal: /not valid before/ },
+  ),
   ...atEveryLevel("serverAuth", bare("extendedKeyUsage=serverAuth"), {
     refusal: /lacks clientAuth/,
     validFor: "server",

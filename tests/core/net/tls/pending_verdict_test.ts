@@ -99,12 +99,15 @@ Deno.test("pending verdict: the admin port answers only afterwards", async () =>
   const files = { kind: "folder", folder: folder.path } as const;
   await using security = await TlsServer.open({ files, protocol: "http/1.1" });
   const events: string[] = [];
-  await using port = await HttpPort.open({ host: "127.0.0.1", port: 0 }, {
-    secure: security.secure,
-    connections: () => 100,
-    answer: () => Response.json(events.push("answered")),
-    hooks: { refused: () => void events.push("refused") },
-  });
+  await using port = await HttpPort.open(
+    { host: "127.0.0.1", port: 0 },
+    {
+      secure: security.secure,
+      connections: () => 100,
+      answer: () => Response.json(events.push("answered")),
+      hooks: { refused: () => void events.push("refused") },
+    },
+  );
   const request = (pair: Partial<Pair>): Client => {
     const options = { ...pair, ALPNProtocols: ["http/1.1"] };
     const greeting = "GET / HTTP/1.1\r\nhost: a\r\n\r\n";

@@ -14,8 +14,8 @@ Deno.test("system CAs: macOS and Windows use the runtime's roots instead of a bu
 const HANDSHAKE = `
   import tls from "node:tls";
   import { trustCaStore } from "${
-  import.meta.resolve("../../../../lib/core/net/tls/system_roots.ts")
-}";
+    import.meta.resolve("../../../../lib/core/net/tls/system_roots.ts")
+  }";
   const { os, cert, key, store } = JSON.parse(Deno.args[0]);
   trustCaStore(os);
   Deno.env.set("SSL_CERT_FILE", store); // on Linux, the runtime reads this as the system's store

@@ -67,17 +67,19 @@ export class Bench implements AsyncDisposable {
       onRotated: () => later.bench && later.bench.rotations++,
       ...options,
     });
-    const listener = await listen({ host: "127.0.0.1", port: 0 }, {
-      inject: (filter) => void later.bench?.filters.push(filter),
-    }, {
-      now,
-      secure: security.secure,
-      hooks: {
-        refused: (reason, _, detail) => void later.bench?.events.push(`${reason}: ${detail}`),
-        violation: ({ reason }) => void later.bench?.events.push(`violation ${reason}`),
+    const listener = await listen(
+      { host: "127.0.0.1", port: 0 },
+      { inject: (filter) => void later.bench?.filters.push(filter) },
+      {
+        now,
+        secure: security.secure,
+        hooks: {
+          refused: (reason, _, detail) => void later.bench?.events.push(`${reason}: ${detail}`),
+          violation: ({ reason }) => void later.bench?.events.push(`violation ${reason}`),
+        },
+        ...options,
       },
-      ...options,
-    });
+    );
     return later.bench = new Bench(folder, security, listener);
   }
 

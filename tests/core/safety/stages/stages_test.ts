@@ -104,14 +104,14 @@ Deno.test("stages: an edit of endpoints or weights, or with a pause of 0, is ser
     [BLUE, { ...BLUE, endpoints: { 4: "blue" } }],
     [BLUE, { ...BLUE, name: "renamed" }],
     [{ endpoints: { 1: "" } }, { endpoints: { 2: "" } }],
-    [{ endpoints: both, split: { blue: 9, green: 1 } }, {
-      endpoints: both,
-      split: { blue: 1, green: 9 },
-    }],
-    [{ endpoints: both, split: { blue: 100, green: 0 } }, {
-      endpoints: both,
-      split: { blue: 0, green: 100 },
-    }],
+    [
+      { endpoints: both, split: { blue: 9, green: 1 } },
+      { endpoints: both, split: { blue: 1, green: 9 } },
+    ],
+    [
+      { endpoints: both, split: { blue: 100, green: 0 } },
+      { endpoints: both, split: { blue: 0, green: 100 } },
+    ],
     [BLUE, GREEN, { pause: 0 }],
   ];
   for (const [from, to, options] of cases) {

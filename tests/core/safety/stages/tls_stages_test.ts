@@ -186,10 +186,10 @@ Deno.test("TLS stages: an edit of labels that no istiod selects has no stage", (
 
 Deno.test("TLS stages: a new service arrives one pause after its rule", () => {
   const { history } = new Destination([]).edit(service()).wait();
-  assertEquals(history.slice(1).map(({ at, objects }) => [at, objects.length]), [[0, 1], [
-    PAUSE,
-    2,
-  ]]);
+  assertEquals(history.slice(1).map(({ at, objects }) => [at, objects.length]), [
+    [0, 1],
+    [PAUSE, 2],
+  ]);
 });
 
 Deno.test("TLS stages: the pauses hold if the rule and its entry change in separate edits", () => {

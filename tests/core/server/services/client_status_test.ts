@@ -226,10 +226,10 @@ Deno.test("client status: reports a NACK and its reason until the next ACK", asy
   const [config] = bench.configs();
   assertEquals(entries(config, EDS), ["a NACKED ERROR 1", "b ACKED SYNCED 1"]);
   const { errorState } = config!.genericXdsConfigs[0]!;
-  assertEquals([errorState!.details, errorState!.lastUpdateAttempt!.seconds], [
-    "a is no good",
-    1_700_000_005,
-  ]);
+  assertEquals(
+    [errorState!.details, errorState!.lastUpdateAttempt!.seconds],
+    ["a is no good", 1_700_000_005],
+  );
   assert(errorState!.versionInfo !== "");
   await bench.publish("a@3", "b@2");
   await client.settle(["a", "b"]);

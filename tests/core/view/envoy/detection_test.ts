@@ -49,9 +49,10 @@ Deno.test("envoy detection: serves HTTP and TCP, and does not wait long for a si
 
 Deno.test("envoy detection: unknown hosts follow the other connections unless HTTP is declared", () => {
   const two = portOf(on("a", ""), on("b", ""));
-  assertEquals([two.anyHost, two.findings], [["90 to other hosts as a.x:90"], [
-    "x/b view/port-taken",
-  ]]);
+  assertEquals(
+    [two.anyHost, two.findings],
+    [["90 to other hosts as a.x:90"], ["x/b view/port-taken"]],
+  );
   assertEquals(portOf(on("a", ""), on("b", "HTTP")).anyHost, []);
   assertEquals(portOf(on("a", "TCP"), on("b", "")).anyHost, []);
   assertEquals(portOf(on("a", ""), on("b", "TCP")).anyHost, ["90 to other hosts as a.x:90"]);

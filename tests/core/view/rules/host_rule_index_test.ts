@@ -180,11 +180,10 @@ Deno.test("host rules: prefers subsets from the service's namespace", () => {
     "shop/orders": { host: HOST, subsets: [subset("v1", "1"), subset("v2", "2")] },
   };
   const { subsets, overruled } = trafficIn({ rules });
-  assertEquals([...subsets], [
-    ["v1", { version: "1" }],
-    ["v2", { version: "2" }],
-    ["v3", { version: "3" }],
-  ]);
+  assertEquals(
+    [...subsets],
+    [["v1", { version: "1" }], ["v2", { version: "2" }], ["v3", { version: "3" }]],
+  );
   assertEquals(overruled?.map(({ text }) => text), [
     "subset v1 of DestinationRule lab/x is overridden by shop/orders",
   ]);

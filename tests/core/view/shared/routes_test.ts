@@ -49,22 +49,25 @@ Deno.test("routes: ignores a rule for another port", () => {
 });
 
 Deno.test("routes: creates one route per match, in order", () => {
-  const { routes: made } = routes({
-    matches: [
-      { path: { kind: "exact", value: "/a" }, headers: {} },
-      { path: { kind: "prefix", value: "/b" }, headers: { y: { kind: "present" } }, port: 80 },
-      {
-        path: { kind: "regex", value: "/c.*" },
-        method: { kind: "exact", value: "GET" },
-        headers: { b: { kind: "regex", value: "1|2" }, a: { kind: "prefix", value: "p" } },
-      },
-    ],
-    to: [
-      { host: "b.example", subset: "v1", weight: 80 },
-      { host: "c.example", subset: "v2", weight: 20 },
-    ],
-    timeout: 1500,
-  }, { matches: [], to: [{ host: "other.example", port: 81, weight: 1 }] });
+  const { routes: made } = routes(
+    {
+      matches: [
+        { path: { kind: "exact", value: "/a" }, headers: {} },
+        { path: { kind: "prefix", value: "/b" }, headers: { y: { kind: "present" } }, port: 80 },
+        {
+          path: { kind: "regex", value: "/c.*" },
+          method: { kind: "exact", value: "GET" },
+          headers: { b: { kind: "regex", value: "1|2" }, a: { kind: "prefix", value: "p" } },
+        },
+      ],
+      to: [
+        { host: "b.example", subset: "v1", weight: 80 },
+        { host: "c.example", subset: "v2", weight: 20 },
+      ],
+      timeout: 1500,
+    },
+    { matches: [], to: [{ host: "other.example", port: 81, weight: 1 }] },
+  );
   const shares = [
     { cluster: "outbound|80|v1|b.example", weight: 80 },
     { cluster: "outbound|80|v2|b.example", weight: 20 },

@@ -376,10 +376,10 @@ Deno.test("adoption: entries that share a port keep it, also through a rename", 
   await world.receiver.start();
   const site = await world.connect("a", [tcpEntry(), db]);
   await label(world, (await fleetCommands(world)).join("\n"));
-  assertEquals([await owners(world), blocksOf(site)], [
-    ["ServiceEntry shop/db a", `${ENTRY} a`],
-    {},
-  ]);
+  assertEquals(
+    [await owners(world), blocksOf(site)],
+    [["ServiceEntry shop/db a", `${ENTRY} a`], {}],
+  );
   const entries = await world.cluster.list("serviceentries");
   assertEquals(entries.map(({ spec }) => spec.addresses), [undefined, undefined]);
 });

@@ -38,9 +38,12 @@ for (const mode of ["separate", "merge"] as const) {
     const site = await world.connect("a", file("10.1.0.1"));
     await create(world, SERVICE);
     await world.publish(site, file("10.1.0.2"));
-    assertEquals([await served(world, HOST), blocksOf(site)], [["10.1.0.2"], {
-      [ENTRY]: "conflict",
-    }]);
+    assertEquals(
+      [await served(world, HOST), blocksOf(site)],
+      [["10.1.0.2"], {
+        [ENTRY]: "conflict",
+      }],
+    );
   });
 
   Deno.test(`service clash, ${mode}: an entry with a Service's name but its own host is served`, async () => {
@@ -60,11 +63,10 @@ const LIMITED = { source: "*", namespaces: ["shop"] };
 function moving(share: number | string) {
   const annotations = { "pinnace-to-cluster": `${share}` };
   const spec = { hosts: [HOST], http: [{ route: [{ destination: { host: HOST } }] }] };
-  return [{ ...entry("10.1.0.1", "pay", [HOST]), annotations }, {
-    kind: "VirtualService",
-    name: "shop/pay",
-    spec,
-  }];
+  return [
+    { ...entry("10.1.0.1", "pay", [HOST]), annotations },
+    { kind: "VirtualService", name: "shop/pay", spec },
+  ];
 }
 
 const warningsOf = ({ blocks }) =>
@@ -83,11 +85,10 @@ for (const mode of ["separate", "merge"] as const) {
       await setPod(world, "pay", true);
       await world.receiver.start();
       const site = await world.connect("a", moving(5));
-      assertEquals([await served(world, HOST), blocksOf(site), warningsOf(site)], [
-        ["10.1.0.1"],
-        {},
-        "",
-      ]);
+      assertEquals(
+        [await served(world, HOST), blocksOf(site), warningsOf(site)],
+        [["10.1.0.1"], {}, ""],
+      );
       const { findings } = JSON.parse(await world.receiver.process.admin("GET", "/api/v1/status"));
       assertEquals(findings.filter(({ rule }) => rule === "kubernetes/service-host"), []);
     });

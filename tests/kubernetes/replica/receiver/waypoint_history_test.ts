@@ -336,9 +336,12 @@ fullTest(
     }
     assertEquals([await served(world), sites.map(blocksOf)], [[], [WAITING, WAITING]]);
     await istiod.addWaypoint();
-    assertEquals([(await served(world)).slice(0, 2), sites.map(blocksOf)], [addresses.slice(0, 2), [
-      {},
-      {},
-    ]]);
+    assertEquals(
+      [(await served(world)).slice(0, 2), sites.map(blocksOf)],
+      [addresses.slice(0, 2), [
+        {},
+        {},
+      ]],
+    );
   },
 );

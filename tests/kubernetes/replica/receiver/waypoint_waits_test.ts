@@ -36,10 +36,10 @@ for (const mode of ["separate", "merge"] as const) {
       await istiod.addWaypoint();
       assertEquals([await served(world), blocksOf(site)], [[address], {}]);
       const [{ spec, metadata }] = await rig.entries();
-      assertEquals([spec.resolution, metadata.annotations["pinnace/awaits-waypoint"]], [
-        resolution,
-        undefined,
-      ]);
+      assertEquals(
+        [spec.resolution, metadata.annotations["pinnace/awaits-waypoint"]],
+        [resolution, undefined],
+      );
     });
   }
 
@@ -151,10 +151,10 @@ for (const mode of ["separate", "merge"] as const) {
     assertEquals([await served(world), sites.map(blocksOf)], [[], [WAITING, WAITING]]);
 
     await istiod.addWaypoint();
-    assertEquals([[...new Set(await served(world))], sites.map(blocksOf)], [["10.1.0.1"], [
-      {},
-      {},
-    ]]);
+    assertEquals(
+      [[...new Set(await served(world))], sites.map(blocksOf)],
+      [["10.1.0.1"], [{}, {}]],
+    );
   });
 
   fullTest(`${title}: a waypoint that cannot see the rule is not enough`, async () => {

@@ -102,9 +102,10 @@ Deno.test("removals: older objects wait while the state may be incomplete", () =
   const [live, incomplete] = [liveOf(ALL.slice(0, 2)), "a file has errors"];
   removals.review(inputOf(ALL.slice(0, 1), live, { incomplete }));
   const { removable, problems } = removals.review(inputOf([], live, { incomplete }));
-  assertEquals([names(removable), problems.map(({ rule }) => rule)], [["shop/s0"], [
-    "kubernetes/removal-deferred",
-  ]]);
+  assertEquals(
+    [names(removable), problems.map(({ rule }) => rule)],
+    [["shop/s0"], ["kubernetes/removal-deferred"]],
+  );
   assertEquals(names(removals.review(inputOf([], live)).removable), ["shop/s0", "shop/s1"]);
 });
 

@@ -16,9 +16,10 @@ Deno.test("address collisions: an entry waits for that of any owner, but a writt
     const { writes, problems } = planOf([OURS], [live]);
     assertEquals([writes, problems.map(({ rule }) => rule)], [[], ["pinnace/address-collision"]]);
   }
-  const { writes, problems } = planOf([db("a", "192.0.2.9")], [
-    stored(db("b", "192.0.2.9"), "other"),
-  ]);
+  const { writes, problems } = planOf(
+    [db("a", "192.0.2.9")],
+    [stored(db("b", "192.0.2.9"), "other")],
+  );
   assertEquals([names(writes), problems[0]!.rule], [["shop/a"], "kubernetes/address-conflict"]);
 });
 

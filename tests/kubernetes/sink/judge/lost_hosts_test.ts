@@ -7,12 +7,15 @@ import { Collection } from "../../../../lib/core/snapshot/collection.ts";
 import { desiredOf, entry, indexOf, planOf, stored } from "../objects.ts";
 
 function rule(name) {
-  return convertManifest({
-    apiVersion: "networking.istio.io/v1",
-    kind: "DestinationRule",
-    metadata: { name, namespace: "shop" },
-    spec: { host: `${name}.example.org` },
-  }, { namespace: "default", domain: "svc.cluster.local" }).resource;
+  return convertManifest(
+    {
+      apiVersion: "networking.istio.io/v1",
+      kind: "DestinationRule",
+      metadata: { name, namespace: "shop" },
+      spec: { host: `${name}.example.org` },
+    },
+    { namespace: "default", domain: "svc.cluster.local" },
+  ).resource;
 }
 
 function writtenBeside(rival) {

@@ -58,12 +58,15 @@ type Policies = Readonly<Record<string, readonly string[] | undefined>>;
 
 function policy(name: string, callers: readonly string[]): Resource {
   const rules = callers.map((caller) => ({ from: [{ source: { namespaces: [caller] } }] }));
-  return convertManifest({
-    apiVersion: "security.istio.io/v1",
-    kind: AUTHORIZATION_POLICY,
-    metadata: { name },
-    spec: { action: name.startsWith("d") ? "DENY" : "ALLOW", rules },
-  }, { namespace: "shop", domain: "svc.cluster.local" }).resource!;
+  return convertManifest(
+    {
+      apiVersion: "security.istio.io/v1",
+      kind: AUTHORIZATION_POLICY,
+      metadata: { name },
+      spec: { action: name.startsWith("d") ? "DENY" : "ALLOW", rules },
+    },
+    { namespace: "shop", domain: "svc.cluster.local" },
+  ).resource!;
 }
 
 function resourcesOf(policies: Policies): Resource[] {

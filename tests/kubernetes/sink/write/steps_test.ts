@@ -44,9 +44,10 @@ Deno.test("steps: routes are written last and deleted first", () => {
 });
 
 Deno.test("steps: a removed object stays while its replacement is rejected", () => {
-  const plan = planOf([entry("shop/new", { hosts: ["old.example.org"] })], [
-    stored(entry("shop/old")),
-  ]);
+  const plan = planOf(
+    [entry("shop/new", { hosts: ["old.example.org"] })],
+    [stored(entry("shop/old"))],
+  );
   const retries = new Retries();
   retries.record(stepsOf(plan).ready()[0]!, failure("rejected"), 0);
   const steps = stepsOf(plan, retries);
@@ -94,9 +95,10 @@ Deno.test("steps: invalid metadata blocks nothing but the removal of the same ho
 
 Deno.test("steps: a rejected entry gets all new endpoints, or else as many as are accepted", () => {
   const at = (...hosts) => ({ endpoints: hosts.map((host) => ({ address: `192.0.2.${host}` })) });
-  const plan = planOf([entry("shop/a", at(1, 3, 4), { bad: "yes" })], [
-    stored(entry("shop/a", at(1, 2))),
-  ]);
+  const plan = planOf(
+    [entry("shop/a", at(1, 3, 4), { bad: "yes" })],
+    [stored(entry("shop/a", at(1, 2)))],
+  );
   const retries = new Retries();
   const tried = [];
   while (stepsOf(plan, retries).ready().length > 0) {
@@ -148,11 +150,10 @@ Deno.test("retries: a failure of a scope delays that verb for all its objects", 
   const retries = new Retries();
   for (const name of ["shop/a", "shop/b"]) retries.record({ ...CREATE, name }, failure("scope"), 0);
   const dueAt = (change: Partial<Change>) => retries.dueAt({ ...CREATE, ...change });
-  assertEquals([dueAt({ name: "shop/c" }), dueAt({ name: "lab/a" }), dueAt({ verb: "delete" })], [
-    500,
-    -Infinity,
-    -Infinity,
-  ]);
+  assertEquals(
+    [dueAt({ name: "shop/c" }), dueAt({ name: "lab/a" }), dueAt({ verb: "delete" })],
+    [500, -Infinity, -Infinity],
+  );
   retries.record(CREATE, undefined, 500);
   assertEquals(dueAt({ name: "shop/c" }), -Infinity);
 });
@@ -172,9 +173,9 @@ Deno.test("retries: constant drift is slowed and reported, but occasional drift 
   ) {
     const retries = new Retries();
     for (let count = 0; count < 10; count++) retries.record(CREATE, undefined, count * interval);
-    assertEquals([retries.problemOf(CREATE)?.rule, retries.dueAt(CREATE) > 0], [
-      rule,
-      rule !== undefined,
-    ]);
+    assertEquals(
+      [retries.problemOf(CREATE)?.rule, retries.dueAt(CREATE) > 0],
+      [rule, rule !== undefined],
+    );
   }
 });

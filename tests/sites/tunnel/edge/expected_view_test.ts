@@ -27,14 +27,14 @@ Deno.test("expected view: leaves out what may have been pulled from the receiver
 Deno.test("expected view: is unknown if a rule for the receiver's node could limit it", () => {
   const isKnown = (...matches: object[]) =>
     expectedNames({ peers: matches.map((match) => ({ match })) }) !== undefined;
-  assertEquals([isKnown({ id: "hq-*" }), isKnown({ identity: "x" }, { sink: "hq" })], [
-    false,
-    false,
-  ]);
-  assertEquals([isKnown({ sink: "hq" }, { id: "x" }), isKnown({ id: "x", listener: ":1" })], [
-    true,
-    true,
-  ]);
+  assertEquals(
+    [isKnown({ id: "hq-*" }), isKnown({ identity: "x" }, { sink: "hq" })],
+    [false, false],
+  );
+  assertEquals(
+    [isKnown({ sink: "hq" }, { id: "x" }), isKnown({ id: "x", listener: ":1" })],
+    [true, true],
+  );
 });
 
 Deno.test("expected view: receivers may differ by a rule for their node, or by a pull", () => {

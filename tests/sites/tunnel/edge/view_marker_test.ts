@@ -166,11 +166,10 @@ Deno.test("a registry's loopback endpoint is a warning only if a remote sink get
     )
       .length;
   };
-  assertEquals([await warns(true, true), await warns(true, false), await warns(false, true)], [
-    0,
-    1,
-    1,
-  ]);
+  assertEquals(
+    [await warns(true, true), await warns(true, false), await warns(false, true)],
+    [0, 1, 1],
+  );
 });
 
 Deno.test("a loopback endpoint's remedy names what keeps it out of a tunnel", async () => {

@@ -29,12 +29,10 @@ Deno.test("tunnel: carries concurrent transfers intact past a half-close, and co
       site.status(),
     ]
   ) {
-    assertEquals([bytesToSite, bytesFromSite, totalConnections, failedConnections], [
-      3 * size,
-      3 * size,
-      3,
-      0,
-    ]);
+    assertEquals(
+      [bytesToSite, bytesFromSite, totalConnections, failedConnections],
+      [3 * size, 3 * size, 3, 0],
+    );
   }
 });
 

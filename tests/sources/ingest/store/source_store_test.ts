@@ -144,9 +144,10 @@ Deno.test("source store: sets aside and reports a damaged file, and loads the ot
   await using store = await FileSourceStore.open(FOLDER, options);
   const sources = await store.load();
   assertEquals(sources.length, 1);
-  assertEquals([store.findings().map(({ rule }) => rule), reported], [["store/damaged"], [
-    "store/damaged",
-  ]]);
+  assertEquals(
+    [store.findings().map(({ rule }) => rule), reported],
+    [["store/damaged"], ["store/damaged"]],
+  );
   assert(files.names(RECEIVED).includes(`${first}.damaged`));
   for (const name of ["edge-1", "edge-2"]) await store.save(stored(name, { "a/b": "3" }));
   assertEquals((await loadAfterRestart(files)).length, 2);

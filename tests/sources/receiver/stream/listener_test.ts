@@ -59,9 +59,12 @@ fullTest(
     await until("edge-a is disconnected", () => a.call.status !== undefined);
     const details = "the token of edge-a was replaced or revoked";
     assertEquals(a.call.status, { code: 16, details });
-    assertEquals([b.call.status, listener.streams.map(({ source }) => source)], [undefined, [
-      "edge-b",
-    ]]);
+    assertEquals(
+      [b.call.status, listener.streams.map(({ source }) => source)],
+      [undefined, [
+        "edge-b",
+      ]],
+    );
     await using again = dial("alpha");
     assertEquals((await again.call.ended()).code, 16);
     assertEquals(problems.includes("edge-a"), true);

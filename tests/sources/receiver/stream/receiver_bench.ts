@@ -280,22 +280,25 @@ export class PinnaceSource implements AsyncDisposable {
       },
     });
     const at = { name: "hub", host: "receiver.example", port: 9901, headers: {} };
-    this.#dialer = new SinkDialer({ ...at, heartbeat: 30_000, collections: [], wave: 1 }, {
-      sessions: this.#sessions,
-      clock: systemClock,
-      random: () => 1, // Selects the shortest backoff.
-      collections: () => collectionResolver({ unknownCollection: "empty" }),
-      resolve: () => Promise.resolve([...routes.keys()]),
-      instance,
-      dial: async (target, address, path, options) => {
-        const routed = { ...target, port: routes.get(address.host!)! };
-        const stream = await dialTarget(routed, { host: "127.0.0.1" }, path, { ...options, now });
-        this.#traffic = stream.traffic;
-        return stream;
+    this.#dialer = new SinkDialer(
+      { ...at, heartbeat: 30_000, collections: [], wave: 1 },
+      {
+        sessions: this.#sessions,
+        clock: systemClock,
+        random: () => 1, // Selects the shortest backoff.
+        collections: () => collectionResolver({ unknownCollection: "empty" }),
+        resolve: () => Promise.resolve([...routes.keys()]),
+        instance,
+        dial: async (target, address, path, options) => {
+          const routed = { ...target, port: routes.get(address.host!)! };
+          const stream = await dialTarget(routed, { host: "127.0.0.1" }, path, { ...options, now });
+          this.#traffic = stream.traffic;
+          return stream;
+        },
+        observer: { up() {}, down() {} },
+        unresolved() {},
       },
-      observer: { up() {}, down() {} },
-      unresolved() {},
-    });
+    );
   }
 
   /** The status of its only sink. */

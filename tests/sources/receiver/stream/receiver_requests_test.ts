@@ -31,10 +31,10 @@ Deno.test("receiver: sends initial versions only to sources that declare they ca
     await source.waitFor(`? ${ENTRIES}`);
     const { incremental, initialResourceVersions } = source.requests[0]!;
     const resumes = name === "edge-1";
-    assertEquals([incremental, { ...initialResourceVersions }], [
-      resumes,
-      resumes ? { "shop/a": "7" } : {},
-    ]);
+    assertEquals(
+      [incremental, { ...initialResourceVersions }],
+      [resumes, resumes ? { "shop/a": "7" } : {}],
+    );
     assertEquals(bench.connected.at(-1)!.resumes, resumes);
   }
 });

@@ -55,10 +55,10 @@ Deno.test("receiver: stores the resources of each source separately", async () =
   two.publish({ "shop/a": "2" });
   await until(() => bench.entries("edge-1") !== undefined, "edge-1's push is stored");
   await until(() => bench.entries("edge-2") !== undefined, "edge-2's push is stored");
-  assertEquals([bench.entries("edge-1"), bench.entries("edge-2")], [
-    { "shop/a": "1" },
-    { "shop/a": "2" },
-  ]);
+  assertEquals(
+    [bench.entries("edge-1"), bench.entries("edge-2")],
+    [{ "shop/a": "1" }, { "shop/a": "2" }],
+  );
 });
 
 Deno.test("receiver: sends requests first, NACKs the trigger like Istio, and ACKs after saving", async () => {
@@ -123,10 +123,10 @@ Deno.test("receiver: a second stream with the same name replaces the first", asy
   await first.waitFor(`? ${ENTRIES}`);
   await using second = new RawSource(bench.serving.port, { "x-pinnace-instance": "edge-1" });
   const status = await first.call.ended();
-  assertEquals([status.code, status.details], [
-    10,
-    "replaced by a newer stream from the same source",
-  ]);
+  assertEquals(
+    [status.code, status.details],
+    [10, "replaced by a newer stream from the same source"],
+  );
   second.push("1", ["shop/a@1"]);
   await second.waitFor("+ 1");
   assertEquals(bench.receiver.list().map(({ source, key }) => [source, key]), [["edge-1", 2]]);

@@ -26,13 +26,16 @@ function name(dialled: Dialled, options: Partial<NamingOptions> = {}): SourceNam
   const identity = uris === undefined && dialled.dnsNames === undefined
     ? {}
     : { identity: { uris: uris ?? [], dnsNames } };
-  return nameSource({
-    peer: { address, port: 4321, ...identity },
-    metadata: {
-      ...(token === undefined ? {} : { authorization: [`Bearer ${token}`] }),
-      ...(instance === undefined ? {} : { "x-pinnace-instance": [instance] }),
+  return nameSource(
+    {
+      peer: { address, port: 4321, ...identity },
+      metadata: {
+        ...(token === undefined ? {} : { authorization: [`Bearer ${token}`] }),
+        ...(instance === undefined ? {} : { "x-pinnace-instance": [instance] }),
+      },
     },
-  }, { tokens: () => TOKENS, allowUnauthenticated: true, from: [], ...options });
+    { tokens: () => TOKENS, allowUnauthenticated: true, from: [], ...options },
+  );
 }
 
 function named(dialled: Dialled, options: Partial<NamingOptions> = {}) {
@@ -88,9 +91,10 @@ Deno.test("source name: reports a valid instance header alongside the authentica
 Deno.test("source name: only the x-pinnace-resumes header enables resuming", () => {
   const resumes = (metadata: Readonly<Record<string, readonly string[]>>) => {
     const peer = { address: "192.0.2.7", port: 4321 };
-    const naming = nameSource({ peer, metadata }, {
-      ...{ tokens: () => new TokenIndex([]), allowUnauthenticated: true, from: [] },
-    });
+    const naming = nameSource(
+      { peer, metadata },
+      { ...{ tokens: () => new TokenIndex([]), allowUnauthenticated: true, from: [] } },
+    );
     return naming.kind === "named" && naming.resumes;
   };
   assertEquals(resumes({ "x-pinnace-resumes": ["1"] }), true);

@@ -218,10 +218,10 @@ export class Bridge implements AsyncDisposable {
   /** Asserts the number of entries, and of those that have endpoints. */
   assertCounts(entries: number, withEndpoints: number): void {
     const all = Object.values(this.served);
-    assertEquals([all.length, all.filter(({ length }) => length > 0).length], [
-      entries,
-      withEndpoints,
-    ]);
+    assertEquals(
+      [all.length, all.filter(({ length }) => length > 0).length],
+      [entries, withEndpoints],
+    );
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

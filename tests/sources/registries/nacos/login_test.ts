@@ -74,9 +74,10 @@ Deno.test("nacos login: logs in again after a 403, but not for every refusal", a
     body.serviceName ? refusal(403, `denied: ${headers!.accessToken}`) : undefined;
   await following.list();
   assertEquals([following.failures.size, nacos.http.logins], [40, 3]);
-  assertEquals([...new Set(following.failures.values())], [
-    "Nacos returned error 403: denied: ***",
-  ]);
+  assertEquals(
+    [...new Set(following.failures.values())],
+    ["Nacos returned error 403: denied: ***"],
+  );
 });
 
 Deno.test("nacos login: reports a wrong password or path without quoting the server", async () => {

@@ -23,9 +23,8 @@ export function forbiddenName(
     const ofType = (all: readonly GeneralSubtree[]) =>
       [...all].filter(({ base }) => base[type] !== undefined);
     const [permitted, excluded] = [ofType(permittedSubtrees), ofType(excludedSubtrees)];
-    const isAllowed = [...permitted, ...excluded].every((one) =>
-      one.minimum === 0 && one.maximum === undefined
-    ) &&
+    const isAllowed =
+      [...permitted, ...excluded].every((one) => one.minimum === 0 && one.maximum === undefined) &&
       (permitted.length === 0 || permitted.some(({ base }) => isWithin(name, base))) &&
       excluded.every(({ base }) => isWithin(name, base) === false && !wildcardCovers(name, base));
     if (isAllowed) continue;

@@ -41,12 +41,17 @@ class Rig implements AsyncDisposable {
   static async start(): Promise<Rig> {
     const cluster = await StubCluster.start();
     cluster.addLease("fra", 1);
-    cluster.addEntry("shop/pay", "fra", {}, {
-      hosts: [HOST],
-      ports: [{ name: "http", number: 80, protocol: "HTTP", targetPort: 8080 }],
-      resolution: "STATIC",
-      endpoints: [{ address: ADDRESS }],
-    });
+    cluster.addEntry(
+      "shop/pay",
+      "fra",
+      {},
+      {
+        hosts: [HOST],
+        ports: [{ name: "http", number: 80, protocol: "HTTP", targetPort: 8080 }],
+        resolution: "STATIC",
+        endpoints: [{ address: ADDRESS }],
+      },
+    );
     addPod(cluster, "web/a-plain");
     addPod(cluster, "web/b-starting", SIDECAR, {}, "False");
     addPod(cluster, "web/c-sidecar", SIDECAR);

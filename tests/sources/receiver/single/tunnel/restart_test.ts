@@ -15,9 +15,10 @@ fullTest(
     await mesh.receiver.logged(/tunnel\/shared-address/);
     using connection = await mesh.connect(b!);
 
-    await mesh.configure({ from: [{ source: "*", namespaces: ["shop"] }] }, {
-      services: [mesh.service("own", ["own"])],
-    });
+    await mesh.configure(
+      { from: [{ source: "*", namespaces: ["shop"] }] },
+      { services: [mesh.service("own", ["own"])] },
+    );
     await mesh.edge("fra", [mesh.service("web", ["c", "b"])]);
     await mesh.reaches("own", ["own"]);
     const ports = await mesh.reaches("web", ["c", "b"]);

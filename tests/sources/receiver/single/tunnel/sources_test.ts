@@ -75,9 +75,10 @@ fullTest("the ports of a site lead through its active member", async () => {
 
 fullTest("pinned, blocked and held services keep their ports", async () => {
   await using mesh = new Mesh();
-  await mesh.start({}, {
-    services: [mesh.service("own", ["own"], { hosts: ["own.example.org"] })],
-  });
+  await mesh.start(
+    {},
+    { services: [mesh.service("own", ["own"], { hosts: ["own.example.org"] })] },
+  );
   const others = Array.from({ length: 30 }, (_, index) => mesh.service(`s${index}`, ["held"]));
   const publish = (backends: string[], more = {}) =>
     mesh.edge("fra", [mesh.service("web", backends, more), ...others]);
