@@ -1,7 +1,7 @@
 /** The releases beside which this one works. */
 
 /** The previous release. Stores of older ones open, but their processes are not supported as peers. */
-export const OLDEST_PEER = "0.9.0";
+export const OLDEST_PEER = "0.10.0";
 
 /** Whether a version precedes {@link OLDEST_PEER}. Text that is not a version does not. */
 export function isOutdated(version: string): boolean {

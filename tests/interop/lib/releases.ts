@@ -22,6 +22,7 @@ export const RELEASES = {
   "0.7.0": "f9a5c59d68a57f10b634a405ceb91e40091c0582",
   "0.8.0": "e671ab39a2bad2916298fdb5ce30d1f3cf5bdeb4",
   "0.9.0": "19c838dc0c664b28357cb2dcdd8f9024d3205c06",
+  "0.10.0": "d03d91a76a815f5860adb783243f1d97e6ab86a6",
 } as const;
 
 export type Release = keyof typeof RELEASES;
