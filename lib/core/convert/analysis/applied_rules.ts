@@ -49,20 +49,46 @@ export function searchedNamespaces({ caller, service }: Omit<Call, "host">): str
  * Returns rules of one namespace and host. If there are several, Istio merges them or chooses by
  * their selectors and age.
  */
-export function appliedRules<Rule>(call: Call, { rulesIn, scopeOf }: RuleLookup<Rule>): Rule[] {
+export function appliedRules<Rule>(call: Call, lookup: RuleLookup<Rule>): Rule[] {
+  return chosenRules(call, lookup).applied;
+}
+
+/** The rules of the namespace and host that Istio chooses for a call. */
+export interface ChosenRules<Rule> {
+  readonly applied: Rule[];
+  /** Those that are exported only to other callers. Istio may merge an applied rule into one. */
+  readonly forOthers: Rule[];
+}
+
+/**
+ * In another namespace than the caller's, Istio chooses the host before it reads `exportTo`. So a
+ * rule that is exported to some callers hides that namespace's wildcards from all others.
+ */
+export function chosenRules<Rule>(
+  call: Call,
+  { rulesIn, scopeOf }: RuleLookup<Rule>,
+): ChosenRules<Rule> {
   const { host, caller } = call;
-  const isExported = (rule: RuleScope): boolean => !isPrivate(rule) && isVisibleTo(rule, caller);
   // The public rules of the root namespace are defaults, also for its own callers.
   const isLocal = (rule: RuleScope): boolean =>
     isPrivate(rule) || (caller !== ROOT_NAMESPACE && isVisibleTo(rule, caller));
   for (const [index, namespace] of searchedNamespaces(call).entries()) {
-    const applies = index === 0 ? isLocal : isExported;
+    const isListed = (rule: RuleScope): boolean => index === 0 ? isLocal(rule) : !isPrivate(rule);
+    const applies = (rule: Rule): boolean => index === 0 || isExportedTo(scopeOf(rule), caller);
     for (const pattern of coveringHosts(host)) {
-      const rules = rulesIn(namespace, pattern).filter((rule) => applies(scopeOf(rule)));
-      if (rules.length > 0) return rules;
+      const rules = rulesIn(namespace, pattern).filter((rule) => isListed(scopeOf(rule)));
+      if (rules.length === 0) continue;
+      const applied = rules.filter(applies);
+      if (applied.length === 0) break;
+      return { applied, forOthers: rules.filter((rule) => !applies(rule)) };
     }
   }
-  return [];
+  return { applied: [], forOthers: [] };
+}
+
+/** Istio does not expand `.` among exported rules, which matters to the root namespace's callers. */
+function isExportedTo({ exportTo }: RuleScope, caller: string): boolean {
+  return exportTo.length === 0 || exportTo.includes("*") || exportTo.includes(caller);
 }
 
 /** Like {@link appliedRules}, for a short list of rules. */

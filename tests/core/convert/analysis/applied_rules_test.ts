@@ -45,6 +45,23 @@ Deno.test("applied rules: a private rule is only for the callers in its namespac
   }
 });
 
+Deno.test("applied rules: a rule for some callers hides its namespace's wildcard from the others", () => {
+  const narrow = rule("shop", HOST, { exportTo: ["bank"] });
+  const wide = rule("shop", WILDCARD);
+  const fallback = rule(ROOT_NAMESPACE, "*");
+  assertEquals(appliedFor("bank", narrow, wide), [narrow]);
+  assertEquals(appliedFor("web", narrow, wide), []);
+  assertEquals(appliedFor("web", narrow, wide, fallback), [fallback]);
+  assertEquals(appliedFor("shop", narrow, wide), [wide]);
+});
+
+Deno.test("applied rules: the root namespace's callers miss its rule that lists `.` beside others", () => {
+  const dotted = rule(ROOT_NAMESPACE, HOST, { exportTo: [".", "web"] });
+  const named = rule(ROOT_NAMESPACE, HOST, { exportTo: [ROOT_NAMESPACE, "web"] });
+  assertEquals(appliedFor(ROOT_NAMESPACE, dotted), []);
+  assertEquals(appliedFor(ROOT_NAMESPACE, named), [named]);
+});
+
 Deno.test("applied rules: the root namespace's public rule is a default for its own callers too", () => {
   const ofService = rule("shop", WILDCARD);
   const ofGateway = rule(ROOT_NAMESPACE, HOST, { exportTo: ["."] });
