@@ -34,6 +34,33 @@ export function receiveSettings(mode: Case["mode"]): object {
   };
 }
 
+/** Returns `receive` for a single receiver. Replicas always merge the entries of one name. */
+export function singleSettings(mode: Case["mode"], further: object): object {
+  return {
+    ...receiveSettings(mode),
+    ...(mode !== "separate" && { mergeSameName: true }),
+    ...further,
+  };
+}
+
+/**
+ * A single receiver names the sites of objects only on request, and so not for each write. An object
+ * that the write has not changed has its site from `before`, and any other the one from `after`.
+ */
+export function withOwners(
+  written: readonly ServedObject[],
+  before: readonly ServedObject[],
+  after: readonly ServedObject[],
+): ServedObject[] {
+  return written.map((object) => {
+    if (object.owner !== undefined) return object;
+    const [earlier, later] = [before, after]
+      .map((all) => all.find(({ kind, name }) => kind === object.kind && name === object.name));
+    const known = earlier?.version === object.version && earlier.owner ? earlier : later ?? earlier;
+    return { ...object, owner: known?.owner };
+  });
+}
+
 /** Returns the kinds that a receiver with these further keys of `receive` takes. */
 export function kindsOf({ collections }: { collections?: string[] }): readonly ServedKind[] {
   return collections?.map((one) => kindByCollection(one)!.kind as ServedKind) ?? KINDS;

@@ -599,13 +599,14 @@ export const CASES: Readonly<Record<string, FixedCase>> = {
 
 export function assertExpected(one: FixedCase, outcome: Outcome): void {
   const { expected, expectedOfReplica } = one;
-  const { mode, ports, wildcard, hasTls, events } = one;
+  const { mode, ports, wildcard, hasTls, isUnreplicated, events } = one;
   if (outcome.violations.length > 0) {
     const failed = {
       mode,
       ...(ports && { ports }),
       ...(wildcard && { wildcard }),
       ...(hasTls && { hasTls }),
+      ...(isUnreplicated && { isUnreplicated }),
       events,
     };
     fail(`\n${describeFailure(failed, outcome)}`);

@@ -7,6 +7,7 @@ import { isDeepStrictEqual } from "node:util";
 import { type Host, HOSTS, type Kind, type SiteName, type Sites } from "./events.ts";
 import { type Hosts, type View } from "./view.ts";
 
+/** `replica` is whichever receiver writes to the cluster. */
 export type ReceiverName = "single" | "replica";
 export type Views = Readonly<Record<ReceiverName, View>>;
 

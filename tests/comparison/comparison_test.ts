@@ -1,5 +1,6 @@
 /**
- * A single receiver and a replica must serve the same hosts after the same events.
+ * A single receiver and a replica must serve the same hosts after the same events. So must a single
+ * receiver that writes to a cluster. `seeds.ts` runs more seeds, and replays a failure.
  *
  * `SEED=7` sets the first seed, and `CASES=50` the number of seeds in a slow or full run. `CHECKS` is
  * a regular expression that limits the random cases to some checks, such as `keeps the rule`.
@@ -12,12 +13,12 @@ import { SEED } from "../seed.ts";
 import { assertExpected, CASES } from "./cases.ts";
 import type { Violation } from "./checks.ts";
 import { describeFailure } from "./comparison.ts";
+import type { Case } from "./events.ts";
 import { EXCEPTIONS, UNREPORTED_REMOVALS, WRITE_EXCEPTIONS } from "./exceptions.ts";
 import { runInMemory, shrinkInMemory } from "./in_memory.ts";
-import { plainCase, randomCase } from "./random_case.ts";
+import { plainCase, randomCase, SEED_LENGTH } from "./random_case.ts";
 import { TLS_CASES } from "./tls_cases.ts";
 
-const LENGTH = 16;
 const QUICK_COUNT = 2;
 const COUNT = Number(Deno.env.get("CASES") ?? scaled(200, 20));
 const CHECKS = new RegExp(Deno.env.get("CHECKS") ?? "");
@@ -61,9 +62,14 @@ const KNOWN_SEEDS = [
 
 const isRelevant = ({ check }: Violation) => CHECKS.test(check);
 
-async function compareSeeds(first: number, end: number, draw = randomCase): Promise<void> {
+/** The two routes into a cluster take the seeds in turn. */
+function caseOnEitherRoute(seed: number, length: number): Case {
+  return { ...randomCase(seed, length), ...(seed % 2 === 0 && { isUnreplicated: true }) };
+}
+
+async function compareSeeds(first: number, end: number, draw = caseOnEitherRoute): Promise<void> {
   for (let seed = first; seed < end; seed++) {
-    const drawn = draw(seed, LENGTH);
+    const drawn = draw(seed, SEED_LENGTH);
     const outcome = await runInMemory(drawn, isRelevant);
     if (outcome.violations.length === 0) continue;
     const small = await shrinkInMemory(drawn, outcome, isRelevant);

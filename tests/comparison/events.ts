@@ -62,6 +62,8 @@ export interface Case {
   readonly wildcard?: Host;
   /** Whether each rule also encrypts the ports of its entry. */
   readonly hasTls?: boolean;
+  /** Whether a receiver with `replicated: false` takes the replica's place. At rest, it may not differ. */
+  readonly isUnreplicated?: boolean;
   readonly events: readonly Event[];
 }
 

@@ -16,6 +16,9 @@ import {
   type Sites,
 } from "./events.ts";
 
+/** The number of events that a seed stands for. */
+export const SEED_LENGTH = 16;
+
 const SITES: readonly SiteName[] = ["a", "b", "c", "d"];
 const PORTS = [DEFAULT_PORT, 9900];
 const ENDPOINTS = [[1], [2], [1, 2]];

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type BackEnd, kindsOf, receiveSettings } from "./back_end.ts";
+import { type BackEnd, kindsOf, singleSettings } from "./back_end.ts";
 import type { Case } from "./events.ts";
 import { Process } from "./process.ts";
 import type { Time } from "./simulation.ts";
@@ -20,11 +20,7 @@ export class Single implements BackEnd {
   #reader: Reader | undefined;
 
   constructor(time: Time, mode: Case["mode"], settings: object = {}) {
-    const receive = {
-      ...receiveSettings(mode),
-      ...(mode !== "separate" && { mergeSameName: true }),
-      ...settings,
-    };
+    const receive = singleSettings(mode, settings);
     this.#time = time;
     this.#kinds = kindsOf(settings);
     this.process = new Process(time, { instance: "single", receive });

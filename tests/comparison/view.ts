@@ -156,7 +156,9 @@ export function hostsOf(objects: readonly ServedObject[], setup: Setup): Hosts {
 }
 
 export function holdersOf(objects: readonly ServedObject[]): View["holders"] {
-  return new Map(objects.map((one) => [keyOf(one), siteOf(one.owner!)]));
+  // A receiver with `replicated: false` names no site for the temporary objects of a stage.
+  const owned = objects.filter(({ owner }) => owner !== undefined);
+  return new Map(owned.map((one) => [keyOf(one), siteOf(one.owner!)]));
 }
 
 export function isRuleFor(key: string, host: Host): boolean {

@@ -14,6 +14,7 @@ import { Replica } from "../comparison/replica.ts";
 import { Simulation } from "../comparison/simulation.ts";
 import { Single } from "../comparison/single.ts";
 import { type IstioObject, type ServedObject, SiteStream } from "../comparison/streams.ts";
+import { Unreplicated } from "../comparison/unreplicated.ts";
 import type { Event, Setup, SiteName, State } from "./events.ts";
 import { DENIED_PREFIX, KINDS, NAMESPACE, objectsOf, sourceRulesOf } from "./objects.ts";
 import { TAKEN_NAME } from "./validity.ts";
@@ -49,7 +50,7 @@ export function deploy(setup: Setup, state: State): Deployment {
 
 class ReceiverDeployment extends AsyncDisposableStack implements Deployment {
   readonly time = this.use(new Simulation(RARE_POLLS));
-  readonly destination: Single | Replica;
+  readonly destination: Single | Replica | Unreplicated;
   readonly #setup: Setup;
   readonly #streams = new Map<SiteName, SiteStream>();
 
@@ -64,7 +65,8 @@ class ReceiverDeployment extends AsyncDisposableStack implements Deployment {
       this.destination = this.use(new Single(this.time, mode, settings));
       this.destination.Client = IstiodReader;
     } else {
-      this.destination = this.use(new Replica(this.time, mode, memoryCluster(), settings));
+      const Writer = setup.route === "replica" ? Replica : Unreplicated;
+      this.destination = this.use(new Writer(this.time, mode, memoryCluster(), settings));
       this.destination.deniedText = DENIED_PREFIX;
     }
     this.defer(() => this.#disconnectAll());
@@ -80,7 +82,7 @@ class ReceiverDeployment extends AsyncDisposableStack implements Deployment {
   async perform(event: Event, state: State): Promise<void> {
     const { destination } = this;
     if (event.do === "disconnect") await this.#awaitArrival(event.site);
-    if (destination instanceof Replica) destination.refusing = state.refusing;
+    if (destination instanceof ClusterWriter) destination.refusing = state.refusing;
     if (event.do === "grant") {
       destination.process.configure({ from: sourceRulesOf(this.#setup, state.grants) });
     } else if (event.do === "confirm") await confirmHolds(destination.process);

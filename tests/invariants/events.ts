@@ -8,8 +8,11 @@ import type { ServedKind } from "../comparison/streams.ts";
 
 export type SiteName = "a" | "b" | "c";
 
-/** With `edge`, the site `a` writes to the cluster itself, and there are no others. */
-export type Route = "single" | "replica" | "edge";
+/**
+ * `unreplicated` is a single receiver that writes to a cluster. With `edge`, the site `a` writes to
+ * the cluster itself, and there are no others.
+ */
+export type Route = "single" | "replica" | "unreplicated" | "edge";
 
 /** A ServiceEntry, with a DestinationRule and a VirtualService for its first host. */
 export interface Service {

@@ -26,6 +26,8 @@ export const ROUTES: readonly Setup[] = [
   { route: "replica" },
   { route: "replica", merges: true },
   { route: "edge" },
+  { route: "unreplicated" },
+  { route: "unreplicated", merges: true },
 ];
 
 const LENGTH = 12;

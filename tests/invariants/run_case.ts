@@ -4,6 +4,7 @@
  * @module
  */
 import { SPARE_TIME } from "../../lib/core/safety/stages/tls_stages.ts";
+import { withOwners } from "../comparison/back_end.ts";
 import { ClusterWriter } from "../comparison/cluster_writer.ts";
 import type { ServedObject } from "../comparison/streams.ts";
 import { deploy, type Deployment } from "./deployment.ts";
@@ -145,7 +146,7 @@ class Judge {
     for (const { objects, write, at } of this.#writes.splice(0)) {
       this.#replaced = [...this.#replaced, { served: this.#served, at }]
         .filter((one) => one.at > at - MAX_LAG);
-      this.#judgeWrite(objects.map((one) => this.#withOwner(one, owned)), write);
+      this.#judgeWrite(withOwners(objects, this.#served.objects, owned), write);
     }
   }
 
@@ -160,15 +161,6 @@ class Judge {
       return isSpare ? await deployment.wait(SPARE_TIME, this.#state) : undefined;
     }
     this.record([ENDLESS], this.#moment(this.#served), "rest");
-  }
-
-  /** An object that a push has not changed has its earlier owner. */
-  #withOwner(object: ServedObject, owned: readonly ServedObject[]): ServedObject {
-    if (object.owner !== undefined) return object;
-    const before = this.#served.find(object);
-    const after = owned.find(({ kind, name }) => kind === object.kind && name === object.name);
-    const known = before?.version === object.version ? before : after ?? before;
-    return { ...object, owner: known?.owner };
   }
 
   #judgeWrite(objects: readonly ServedObject[], write: string): void {

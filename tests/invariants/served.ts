@@ -10,7 +10,7 @@ import { idOf, shortHost } from "./objects.ts";
 export interface Endpoint {
   readonly id: string;
   readonly address: string;
-  /** The site that a shared host names for it, or else the owner of its entry. */
+  /** The site that a shared host names for it, or else the owner of its object. */
   readonly site: string | undefined;
   readonly labels: Readonly<Record<string, string>>;
   readonly locality: string;
@@ -65,11 +65,11 @@ export class Served {
     const selector = spec.workloadSelector?.labels;
     const selected = this.objects
       .filter((one) => one.kind === "WorkloadEntry" && selector && matches(one.spec, selector))
-      .map((one) => one.spec);
+      .map((one) => ({ ...one.spec, owner: one.owner }));
     return [...spec.endpoints ?? [], ...selected].map((one) => ({
       id: idOf(one.address, one.ports?.http),
       address: one.address,
-      site: one.labels?.["pinnace-source"] ?? owner,
+      site: one.labels?.["pinnace-source"] ?? one.owner ?? owner,
       labels: one.labels ?? {},
       locality: one.locality ?? "",
       weight: one.weight ?? 1,

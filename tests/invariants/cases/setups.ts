@@ -10,6 +10,7 @@ export type Cases = Readonly<Record<string, readonly Case[]>>;
 
 export const SINGLE: Setup = { route: "single" };
 export const REPLICA: Setup = { route: "replica" };
+export const UNREPLICATED: Setup = { route: "unreplicated" };
 export const EDGE: Setup = { route: "edge" };
 export const SEPARATE = [SINGLE, REPLICA];
 export const MERGING = SEPARATE.map((setup) => ({ ...setup, merges: true }));
