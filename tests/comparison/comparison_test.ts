@@ -18,6 +18,7 @@ import { EXCEPTIONS, UNREPORTED_REMOVALS, WRITE_EXCEPTIONS } from "./exceptions.
 import { runInMemory, shrinkInMemory } from "./in_memory.ts";
 import { plainCase, randomCase, SEED_LENGTH } from "./random_case.ts";
 import { TLS_CASES } from "./tls_cases.ts";
+import { UNREPLICATED_CASES } from "./unreplicated_cases.ts";
 
 const QUICK_COUNT = 2;
 const COUNT = Number(Deno.env.get("CASES") ?? scaled(200, 20));
@@ -78,7 +79,7 @@ async function compareSeeds(first: number, end: number, draw = caseOnEitherRoute
   }
 }
 
-for (const [name, one] of Object.entries({ ...CASES, ...TLS_CASES })) {
+for (const [name, one] of Object.entries({ ...CASES, ...TLS_CASES, ...UNREPLICATED_CASES })) {
   Deno.test(`receivers: ${name}`, async () => assertExpected(one, await runInMemory(one)));
 }
 

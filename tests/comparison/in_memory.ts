@@ -14,10 +14,11 @@ import { Simulation } from "./simulation.ts";
 export async function runInMemory(
   one: Case,
   isRelevant?: (violation: Violation) => boolean,
+  trace?: (line: string) => void,
 ): Promise<Outcome> {
   using _ = prepareThread();
   using time = new Simulation();
-  return await runCase(one, { time, cluster: memoryCluster(), patience: 0 }, isRelevant);
+  return await runCase(one, { time, cluster: memoryCluster(), patience: 0, trace }, isRelevant);
 }
 
 /** Returns a small case that fails the same check as `outcome`. */

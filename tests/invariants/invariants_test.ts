@@ -10,12 +10,20 @@ import { GENERAL_CASES } from "./cases/general.ts";
 import { OWNER_CASES } from "./cases/owners.ts";
 import { STAGE_CASES } from "./cases/stages.ts";
 import { TLS_CASES } from "./cases/tls.ts";
+import { UNREPLICATED_CASES } from "./cases/unreplicated.ts";
 import { EXCEPTIONS } from "./exceptions.ts";
 import { randomCase, ROUTES } from "./random_case.ts";
 import { runCase } from "./run_case.ts";
 import { describeFailure, shrink } from "./shrink.ts";
 
-const CASES = { ...GENERAL_CASES, ...BLOCK_CASES, ...OWNER_CASES, ...STAGE_CASES, ...TLS_CASES };
+const CASES = {
+  ...GENERAL_CASES,
+  ...BLOCK_CASES,
+  ...OWNER_CASES,
+  ...STAGE_CASES,
+  ...TLS_CASES,
+  ...UNREPLICATED_CASES,
+};
 const REPLAY = "deno run -A tests/invariants/seeds.ts --trace --seeds";
 const QUICK_COUNT = ROUTES.length;
 const COUNT = scaled(400, 15);

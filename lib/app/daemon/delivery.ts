@@ -52,7 +52,7 @@ export interface DeliveryOptions {
 
 interface DeliveryHooks
   extends
-    Pick<StatefulSinkServices, "incomplete" | "onServiceRanges">,
+    Pick<StatefulSinkServices, "incomplete" | "isWithdrawn" | "onServiceRanges">,
     Pick<ReceiverBackend, "sinkFor"> {
   /** A function, because the record is created after the delivery. */
   readonly namespaces: () => NamespaceRecord;
@@ -60,7 +60,6 @@ interface DeliveryHooks
   /** Called with each response to an istiod. */
   readonly onIstiod: () => void;
   readonly onStaged: IstiodStagesOptions["onReport"];
-  readonly isWithdrawn: IstiodStagesOptions["isWithdrawn"];
   readonly report: (audience: ReportAudience) => SiteReport;
   readonly fileProgress: () => FileProgress;
   readonly pulledFrom: (server: string) => readonly string[];
@@ -168,6 +167,7 @@ export class Delivery implements Downstream {
     const editions = this.editions = new Editions(options.editions);
     this.sinks = new SinkManager({
       incomplete: hooks.incomplete,
+      isWithdrawn: hooks.isWithdrawn,
       onServiceRanges: hooks.onServiceRanges,
       namespaces: {
         get known() {

@@ -1,4 +1,5 @@
 /** The services for sinks whose destination keeps its state while Pinnace is stopped. */
+import type { ObjectName } from "../../base/model/blocks.ts";
 import type { Settings } from "../../base/model/settings.ts";
 
 /** Remembers the namespaces written to, for an account that cannot search all namespaces. */
@@ -26,6 +27,8 @@ export interface StatefulSinkServices {
   readonly settings: () => Settings;
   /** Returns why resources that exist may be missing from the published state, if they may. */
   readonly incomplete: () => string | undefined;
+  /** Whether a remote source has been revoked, or has lost its grant for an object. */
+  readonly isWithdrawn: (source: string, object: ObjectName) => boolean;
   /** Tells the receiver the Service ranges of a sink's cluster. Empty if it cannot read them. */
   readonly onServiceRanges: (sink: string, ranges: readonly string[]) => void;
   /** Kept in the store, and shared by all sinks. */

@@ -122,6 +122,18 @@ export class MemberRules {
       .find((resource) => resource && this.judge({ source, resource }).is === "equal");
   }
 
+  /** Returns the rules of other sources that are set aside because they equal an owner's. */
+  equalsOf({ source: owner, resource }: MergeClaim): MergeClaim[] {
+    const { hosts, specHash } = this.#summarize(resource);
+    const isEqual = (rule: Resource): boolean =>
+      withEitherExport(rule, (form) => this.#summarize(form).specHash === specHash);
+    return hosts.flatMap((host) =>
+      this.#owners.membersOf(owner, host).flatMap((source) =>
+        this.sentFor(source, host).filter(isEqual).map((rule) => ({ source, resource: rule }))
+      )
+    );
+  }
+
   /** Returns the source's rules for a host, whether or not they are served. */
   sentFor(source: MergeSource, host: string): Resource[] {
     return findByHost(this.kind, this.#sent.get(source) ?? EMPTY, host);

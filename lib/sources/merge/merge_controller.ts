@@ -18,12 +18,14 @@ import { FindingLog } from "../../base/log/finding_log.ts";
 import type { Resource } from "../../base/model/resource.ts";
 import { ServedThreats } from "./served_threats.ts";
 import { ServedHolders } from "./served_holders.ts";
-import type { BlockedObject } from "../../base/model/blocks.ts";
+import type { BlockedObject, ObjectName } from "../../base/model/blocks.ts";
 import { AddressCollisions } from "./address_collisions.ts";
 import { DnsSenders } from "./dns_senders.ts";
 import { GroupedEntries } from "./grouped_entries.ts";
 import type { ExistingHosts, SourceGrants } from "../grants/rights.ts";
 import type { PendingEntries } from "./claim.ts";
+import type { Sender } from "./senders.ts";
+import { sourceLabel } from "../../core/convert/source_label.ts";
 import type { SharedEntry } from "./shared_entry.ts";
 import { offerOf } from "./entry_claim.ts";
 import { canSucceed } from "../hosts/withdrawal.ts";
@@ -60,6 +62,8 @@ export class MergeController implements Disposable {
   readonly #grouped = new GroupedEntries();
   readonly #collisions = new AddressCollisions();
   readonly #dnsSenders = new DnsSenders();
+  /** The remote sources, by the label of their endpoints in a shared host. */
+  readonly #byLabel = new Map<string, string>();
   readonly #withdrawals: Withdrawals | undefined;
   #union: Union | undefined;
   #others: OtherObjects | undefined;
@@ -92,7 +96,10 @@ export class MergeController implements Disposable {
     return this.#merger = {
       set: (source, collections) => {
         union.set(source, collections);
-        if (source !== LOCAL_PART) this.#dnsSenders.set(source, collections);
+        if (source === LOCAL_PART) return;
+        this.#dnsSenders.set(source, collections);
+        if (collections === undefined) this.#byLabel.delete(sourceLabel(source));
+        else this.#byLabel.set(sourceLabel(source), source);
       },
       get collections() {
         return collisions.update(grouped.update(union, origins.current()), union);
@@ -222,6 +229,15 @@ export class MergeController implements Disposable {
 
   hasOtherOwner(source: string, kind: string, name: string): boolean {
     return (this.#union?.owner(kind, name) ?? source) !== source;
+  }
+
+  /** See {@link Union.otherSendersOf}. */
+  otherSendersOf(object: ObjectName): Sender[] {
+    return this.#union?.otherSendersOf(object) ?? [];
+  }
+
+  sourceWithLabel(label: string): string | undefined {
+    return this.#byLabel.get(label);
   }
 
   /** See {@link OtherObjects.find}. */

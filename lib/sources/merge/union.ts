@@ -7,7 +7,7 @@
  */
 import type { HostPolicy, MergeBounds, Presence } from "../hosts/offer.ts";
 import type { Finding } from "../../base/model/finding.ts";
-import type { BlockedObject } from "../../base/model/blocks.ts";
+import type { BlockedObject, ObjectName } from "../../base/model/blocks.ts";
 import { AUTHORIZATION_POLICY, KINDS, MCP_RESOURCE_TYPE_URL } from "../../base/model/kind.ts";
 import type { Resource } from "../../base/model/resource.ts";
 import type { MergeMode } from "../../base/model/settings.ts";
@@ -37,6 +37,7 @@ import { findYieldingEntry } from "./moves.ts";
 import { NameTable } from "./name_table.ts";
 import { NamespaceLimits } from "./namespace_limits.ts";
 import { PolicyTakeovers } from "./policy_takeovers.ts";
+import { findOtherSenders, type Sender } from "./senders.ts";
 import type { SharedEntry } from "./shared_entry.ts";
 
 export type { Hidden } from "./hidden.ts";
@@ -351,6 +352,15 @@ export class Union {
   /** Returns the source served under this name, if any. For a merged entry, it is the owner. */
   owner(kind: string, name: string): string | undefined {
     return this.#kinds.get(kind)?.owner(name)?.name;
+  }
+
+  /** See {@link findOtherSenders}. */
+  otherSendersOf(object: ObjectName): Sender[] {
+    return findOtherSenders(object, {
+      kinds: this.#kinds,
+      shared: this.shared,
+      rules: this.#rules,
+    });
   }
 
   /** See {@link KindUnion.takeReassigned}. */

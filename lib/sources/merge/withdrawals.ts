@@ -155,7 +155,7 @@ export class Withdrawals implements Disposable {
     const now = this.#options.clock.now();
     const sites = this.#options.sites();
     for (const { disconnectedAt = Infinity } of sites) {
-      if (disconnectedAt < this.#startedAt) {
+      if (disconnectedAt <= this.#startedAt) {
         this.#stoppedAt = Math.max(this.#stoppedAt, disconnectedAt);
       }
     }

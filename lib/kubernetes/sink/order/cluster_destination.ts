@@ -27,6 +27,7 @@ import { ruleKey, splitKey, workloadsKey } from "../live/index_keys.ts";
 import { resourceOfLive, withoutMarks } from "../live/live_resources.ts";
 import type { ObjectIndex } from "../live/object_index.ts";
 import { isGone, type LiveObject, summarizeDesired } from "../live/objects.ts";
+import type { Takeovers } from "./takeovers.ts";
 import { SELECTOR_KEY } from "../live/spec_summary.ts";
 import { type StepHistory, type WriteStep, writeStep } from "../plan/step.ts";
 import { entriesSelecting } from "../workloads/selection.ts";
@@ -55,12 +56,14 @@ export class ClusterDestination implements Destination<PlannedChange> {
   readonly writesSingly = true;
   readonly #view: ClusterView;
   readonly #progress: StepHistory;
+  readonly #takeovers: Takeovers | undefined;
   /** For each entry, the lists of endpoints that the cluster has refused, the best first. */
   readonly #refused = new Map<PlannedChange, readonly WriteStep[]>();
 
-  constructor(view: ClusterView, progress: StepHistory) {
+  constructor(view: ClusterView, progress: StepHistory, takeovers?: Takeovers) {
     this.#view = view;
     this.#progress = progress;
+    this.#takeovers = takeovers;
   }
 
   /** Returns the step of a generated WorkloadEntry as a change for the hosts of its entry. */
@@ -141,8 +144,11 @@ export class ClusterDestination implements Destination<PlannedChange> {
   limitsOf(change: PlannedChange, served: Resource, newest: Resource): EndpointLimits {
     if (this.#isSettled(change, newest)) return NO_WRITES;
     this.#refused.delete(change);
+    const takeover = this.#takeovers?.takeoverOf([change], [{ ...change, name: newest.name }]);
     return {
       ...this.#view.limitsOf?.(served, newest),
+      // Another source's endpoints may lack the grants for these hosts, or need a TLS rule.
+      ...(takeover?.changesOwner && { mayAdd: () => false }),
       maxEndpoints: MAX_ENDPOINTS,
       mayWrite: (entry) => {
         const step = endpointsStep(change, newest, entry);

@@ -50,7 +50,7 @@ export function resolveSteps(
   generated: readonly WriteStep[],
   input: StepsInput,
 ): ResolvedSteps {
-  const { sourceOf, workloads, progress } = input;
+  const { sourceOf, workloads, progress, review: { takeovers } } = input;
   const all = withJoins([...planned, ...deferredRemovals(input)], input);
   const isBlocked = all.some(({ cause }) => cause !== undefined) ||
     generated.some((step) => failureOf(step, progress) !== undefined);
@@ -59,9 +59,11 @@ export function resolveSteps(
   }
 
   // 1. Decide which changes wait.
-  const cluster = new ClusterDestination(workloads, progress);
-  const changes: PlannedChange[] = all
-    .map((one) => ({ ...withReferences(one), source: sourceOf?.(one) }));
+  const cluster = new ClusterDestination(workloads, progress, takeovers);
+  const changes: PlannedChange[] = all.map((one) => ({
+    ...withReferences(one),
+    source: takeovers?.mayHandOver(one) ? undefined : sourceOf?.(one),
+  }));
   const dependences = dependencesAmong(changes);
   const stalled = stalledRenames(changes, generated, dependences);
   if (stalled.size > 0) {

@@ -11,6 +11,7 @@ import type { SinkProblem } from "../findings.ts";
 import type { LiveObject } from "../live/objects.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
 import type { StepHistory, WriteStep } from "../plan/step.ts";
+import type { Takeovers } from "./takeovers.ts";
 
 /** The decision on what a plan would remove. */
 export interface Review {
@@ -19,6 +20,8 @@ export interface Review {
   readonly removable: readonly LiveObject[];
   /** The orphans to delete even if they depend on a blocked change, which their source controls. */
   readonly withdrawn?: readonly LiveObject[];
+  /** Set if the owner writes the objects of several sources. */
+  readonly takeovers?: Takeovers;
   /** The reasons why the other orphans stay. */
   readonly problems: readonly SinkProblem[];
 }

@@ -102,7 +102,7 @@ export class ClusterStages {
           recoversAt,
           hasWaypoint: hasWaypoint(group.hosts, this.#objects),
           isFixedRule: (name) => this.#isFixed({ kind: RULE, name }, group),
-          skipsRoutes: skipsRoutes || group.served.length === 0,
+          skipsRoutes: skipsRoutes || group.skipsRoutes || group.served.length === 0,
         });
         return stage && { group: this.#withUnusedNames(group, stage), stage };
       };

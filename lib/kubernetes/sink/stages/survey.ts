@@ -51,6 +51,8 @@ export interface ClusterGroup extends
     | "isJoining"
     | "isCreated"
     | "isSatisfied"
+    | "changesOwner"
+    | "skipsRoutes"
     | "wildcardRules"
   > {
   /** The keys of its objects. */
@@ -124,8 +126,16 @@ export class Survey {
     const rules = all.filter(({ kind }) => kind === RULE);
     const free = all.filter((one) => members.get(one)!.isFree)
       .map((one) => ({ kind: one.kind, name: one.name, state: this.#objects.stateOf(one) }));
+    const takeover = this.#goal.review.takeovers?.takeoverOf(
+      all.filter(({ live }) => live !== undefined),
+      all.filter(({ wanted }) => wanted !== undefined),
+    );
+    // The hosts of a revoked source keep their entries until those of the next owner are written.
+    const isWithdrawn = (object: ObjectName): boolean =>
+      takeover === undefined && this.#goal.isWithdrawn(object);
     return {
       ...group!,
+      ...takeover,
       keys: all.map(keyOf),
       free: new Map(free.map((one) => [keyOf(one), one])),
       writes: free.flatMap((one) => this.#writes.get(keyOf(one)) ?? []),
@@ -139,7 +149,7 @@ export class Survey {
         this.#writes.get(keyOfObject(object))?.some(({ kind }) => kind === SERVICE_ENTRY) === true,
       isSatisfied: (object) => object.kind === RULE && this.#onlyGoes(keyOfObject(object)),
       mayRetain: ({ kind, resource: { name } }) =>
-        !this.#displaced.has(keyOf({ kind, name })) && !this.#goal.isWithdrawn({ kind, name }),
+        !this.#displaced.has(keyOf({ kind, name })) && !isWithdrawn({ kind, name }),
     };
   }
 

@@ -5,7 +5,7 @@
  * so that only those sources are checked again.
  */
 import type { SourceConflicts, UnionChanges } from "../../ingest/source_context.ts";
-import type { BlockedObject } from "../../../base/model/blocks.ts";
+import { type BlockedObject, isFault } from "../../../base/model/blocks.ts";
 import { hasTlsFor } from "../../hosts/shared_tls.ts";
 import { conflictBlock } from "../../merge/hidden.ts";
 import type { MergeController } from "../../merge/merge_controller.ts";
@@ -96,11 +96,28 @@ export class UnionConflicts {
   }
 
   #takeChangedInCluster(): Set<string> {
-    const { sinks, publisher } = this.#options;
-    const origins = publisher.newest?.origins;
-    const blocked = sinks.blockedObjects();
-    return this.#inCluster.replace(
-      Map.groupBy(blocked, ({ kind, name }) => sourceOf(origins, kind, name)),
-    );
+    const bySource = new Map<string | undefined, BlockedObject[]>();
+    for (const block of this.#options.sinks.blockedObjects()) {
+      for (const [source, name] of this.#sourcesToTell(block)) {
+        bySource.getOrInsert(source, []).push({ ...block, name });
+      }
+    }
+    return this.#inCluster.replace(bySource);
+  }
+
+  /**
+   * Returns the sources that a block in a cluster concerns, each with its own name for the object. A
+   * stage is reported only to the owner, so that an edit does not visit every site of a shared host.
+   */
+  #sourcesToTell(block: BlockedObject): Map<string | undefined, string> {
+    const { merge, publisher } = this.#options;
+    const { kind, name, keptFor = [] } = block;
+    const earlier = keptFor.map((label) => [merge.sourceWithLabel(label), name] as const);
+    const others = isFault(block) ? merge.otherSendersOf(block) : [];
+    return new Map([
+      ...earlier,
+      ...others.map(({ source, name }) => [source, name] as const),
+      [sourceOf(publisher.newest?.origins, kind, name), name],
+    ]);
   }
 }

@@ -1,0 +1,45 @@
+/**
+ * Small cases that have failed where a single receiver writes to a cluster.
+ *
+ * @module
+ */
+import { type Cases, on, UNREPLICATED } from "./setups.ts";
+
+const SEPARATE = [UNREPLICATED];
+const MERGING = [{ ...UNREPLICATED, merges: true }];
+const POLICY = { name: "tills", action: "ALLOW", callers: ["tills"] } as const;
+
+export const UNREPLICATED_CASES: Cases = {
+  "the cluster refuses a policy of which a second site has a copy": on(SEPARATE, [
+    { do: "refuse", kind: "AuthorizationPolicy" },
+    { do: "secure", site: "b", policies: [POLICY] },
+    { do: "secure", site: "a", policies: [POLICY] },
+  ]),
+  "the cluster refuses the entry and the rules that a member has under other names": on(MERGING, [
+    { do: "edit", site: "a", name: "pos-a" },
+    { do: "refuse", kind: "DestinationRule" },
+    { do: "edit", site: "a", split: "all" },
+    { do: "edit", site: "b", name: "pos-b", split: "all" },
+    { do: "refuse", kind: "ServiceEntry" },
+    { do: "edit", site: "b", endpoints: { b2: "v1" } },
+  ]),
+  "the grants refuse one new endpoint, and the cluster the other": on(SEPARATE, [
+    { do: "edit", site: "a" },
+    { do: "edit", site: "a", endpoints: { z3: "v1", "x5:9001": "v1" } },
+  ]),
+  "an owner leaves, and the cluster denies the endpoint of its heir": on(MERGING, [
+    { do: "edit", site: "a" },
+    { do: "edit", site: "b", endpoints: { z1: "v3" } },
+    { do: "remove", site: "a" },
+  ]),
+  "a service with TLS passes to a site that has it under the same name": on(SEPARATE, [
+    { do: "edit", site: "a", hasTls: true },
+    { do: "edit", site: "b", hasTls: true, split: "all" },
+    { do: "remove", site: "a" },
+  ]),
+  "a service in plaintext passes to a site that has it with TLS": on(SEPARATE, [
+    { do: "edit", site: "a" },
+    { do: "edit", site: "b", hasTls: true },
+    { do: "remove", site: "a" },
+  ]),
+};
