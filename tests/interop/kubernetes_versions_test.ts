@@ -1,16 +1,18 @@
 // timing: heavy
 /** Runs the last release beside this checkout in a cluster, and takes over what any release wrote. */
-import { assertEquals, assertMatch, assertNotEquals, assertObjectMatch } from "@std/assert";
+import { assertEquals, assertNotEquals, assertObjectMatch } from "@std/assert";
 import { profileSchema } from "../../lib/sites/enrol/profile.ts";
 import { readPort, readTunnel } from "../../lib/kubernetes/replica/tunnel/records.ts";
-import { assertSecondMachines, filesOf } from "./fixtures/machines.ts";
+import { assertSecondMachines, filesOf, staysStandby } from "./fixtures/machines.ts";
 import { PROBE_NAME } from "../../lib/kubernetes/sink/ambient/probe_entry.ts";
 import { assertRecordsAreWhole, Sites } from "./fixtures/sites.ts";
+import { TLS_STAGES, tlsServices } from "./fixtures/tls_stages.ts";
 import {
   clusterFixtureUrl,
   RECORDED,
   startEnrollingReplica,
   startSite,
+  tlsStateIn,
 } from "./kubernetes/released_cluster.ts";
 import { holderOf, startReplica } from "./kubernetes/replicas.ts";
 import { A, B, C, needsIdleThread, runScenarios } from "./kubernetes/scenario.ts";
@@ -22,6 +24,7 @@ import { LEASES, pathOf, SERVICE_ENTRIES, WORKLOAD_ENTRIES } from "./lib/kube_re
 import {
   CLUSTER_RELEASES,
   defaultsOf,
+  EDITION_RELEASES,
   LAST_RELEASE,
   releaseLaunch,
   releasePeer,
@@ -213,7 +216,37 @@ async function recordedCopy(s, release) {
   await edge.synced();
 }
 
-/** The sites return with the files of their second machines, which only rename the move's route. */
+/** Only its recorded Lease has the policy of the second edge, which never connects. */
+async function recordedPolicy(s, release) {
+  const url = clusterFixtureUrl(release, "-policy");
+  const { namespace, owner, heir, services } = await restore(s, url);
+  const read = async () =>
+    (await s.kube.list(RECORDED.AuthorizationPolicy, namespace))
+      .map((policy) => [ownerOf(policy), ...policy.spec.rules[0].from[0].source.namespaces]);
+  assertEquals(await read(), [[owner, owner]]);
+  const sinks = [await s.sink({}, { leaseNamespace: namespace })];
+  const { sink } = await startReplica(s, "replica", { sinks });
+  const edge = await s.start({ instance: owner, sinks: [sink], services });
+  await edge.eventually("the waiting policy takes over", read, [[heir, heir]]);
+  await edge.synced();
+}
+
+/** A cluster has no record of a stage besides the objects themselves. */
+async function recordedTlsStages(s, release) {
+  const { namespace } = await restore(s, clusterFixtureUrl(release, "-tls"));
+  assertEquals(await tlsStateIn(s, namespace), TLS_STAGES.running);
+  const services = tlsServices("after", namespace);
+  const edge = await s.start({ instance: namespace, services, push: { stagePause: "200ms" } });
+  await edge.eventually("the last stage", () => tlsStateIn(s, namespace), TLS_STAGES.after);
+  await edge.synced();
+  const writes = (await s.writes()).filter(({ name }) => name !== PROBE_NAME);
+  assertEquals(
+    new Set(writes.map(({ verb, resource, name }) => `${verb} ${resource} ${name}`)),
+    new Set(["patch serviceentries gains", "delete destinationrules loses"]),
+  );
+}
+
+/** The sites return with the files of their second machines. Only the route of 0.9.0 is renamed. */
 async function recordedMachines(s, release) {
   const { namespace } = await restore(s, clusterFixtureUrl(release, "-machines"));
   const kinds = ["ServiceEntry", "WorkloadEntry", "DestinationRule", "VirtualService"];
@@ -222,18 +255,13 @@ async function recordedMachines(s, release) {
   assertEquals(recorded.at(-1)[0].spec.http[0].route.map(({ weight }) => weight), [50, 50]);
   const sites = await Sites.create(s.stack, namespace);
   const replica = await startEnrollingReplica(s, sites);
-  await replica.expect("the fleet", () => assertSecondMachines(replica).then(() => true));
+  await replica.expect("the fleet", () => assertSecondMachines(replica, release).then(() => true));
 
   const files = filesOf(namespace);
   await sites.issueFromNow("osl");
   await (await sites.launch("osl", files.osl2, false)).synced();
   await sites.join("rig", ["--second"], "rig2");
-  const stale = await sites.launch("rig2", files.rig2, false);
-  await stale.expect("the machine that lacks a service stands by", async () => {
-    const [{ links }] = (await stale.status()).sinks;
-    assertMatch(links[0].verdict.message, /no machine of the site is served.* has other files/);
-    return true;
-  });
+  await staysStandby(await sites.launch("rig2", files.rig2, false));
   const [entries, workloads, rules, routes] = await read();
   const services = entries.filter(({ metadata }) => metadata.name !== PROBE_NAME);
   assertEquals([services, workloads, rules], recorded.slice(0, -1));
@@ -274,8 +302,14 @@ for (const release of STAGING_RELEASES) {
     recordedCopy(s, release);
 }
 for (const release of STANDBY_RELEASES) {
-  scenarios[`second machines, a held takeover and a move of ${release} stay as they are`] = (s) =>
-    recordedMachines(s, release);
+  scenarios[`second machines, a refused takeover and a move of ${release} stay as they are`] = (
+    s,
+  ) => recordedMachines(s, release);
+}
+for (const release of EDITION_RELEASES) {
+  scenarios[`a policy that waits in a Lease of ${release} takes over`] = (s) =>
+    recordedPolicy(s, release);
+  scenarios[`the TLS stages of ${release} finish`] = (s) => recordedTlsStages(s, release);
 }
 Object.assign(scenarios, {
   "tunnels carry traffic between old and new ends and replicas": mixedTunnels,
@@ -293,6 +327,12 @@ interopTest(
   [...KUBE_PEERS, releasePeer(LAST_RELEASE)],
   (t) =>
     runScenarios(t, scenarios, {
-      crds: ["ServiceEntry", "WorkloadEntry", "DestinationRule", "VirtualService"],
+      crds: [
+        "ServiceEntry",
+        "WorkloadEntry",
+        "DestinationRule",
+        "VirtualService",
+        "AuthorizationPolicy",
+      ],
     }),
 );

@@ -190,11 +190,11 @@ for (const oldRole of variantsOf("the old end of a tunnel", ["edge", "receiver"]
 }
 
 interopTest(
-  "mixed versions: a site of 0.9.0 whose second machine is active keeps its edit",
-  [releasePeer("0.9.0")],
+  `mixed versions: a site of ${LAST_RELEASE} whose second machine is active keeps its edit`,
+  [releasePeer(LAST_RELEASE)],
   async () => {
     await using stack = new AsyncDisposableStack();
-    const sites = await Sites.create(stack, "shop", { receiver: "0.9.0", edge: "0.9.0" });
+    const sites = await Sites.create(stack, "shop", { receiver: LAST_RELEASE, edge: LAST_RELEASE });
     const receiver = await (await sites.prepareReceiver()).start();
     const [first, second] = await takeOver(sites, receiver);
     const endpoints = await servedEndpoints(receiver);

@@ -17,15 +17,17 @@ import { RetainedTargets } from "../../../lib/sites/tunnel/retained_targets.ts";
 import { FakeIstiod } from "../../core/rollout/stages/fake_istiod.ts";
 import { folder, pinnace } from "../cli/command.ts";
 import { ENDING_FILES } from "../../interop/fixtures/endings.ts";
-import { assertSecondMachines } from "../../interop/fixtures/machines.ts";
+import { assertSecondMachines, filesOf, staysStandby } from "../../interop/fixtures/machines.ts";
 import { PRIMARY, SPARED } from "../../interop/fixtures/primary.ts";
 import { assertRecordsAreWhole, Sites } from "../../interop/fixtures/sites.ts";
+import { TLS_STAGES, TlsIstiod } from "../../interop/fixtures/tls_stages.ts";
 import { CHECKED, REMOVED_TARGET, STAGES } from "../../interop/fixtures/unfinished.ts";
 import { clusterFixtureUrl } from "../../interop/kubernetes/released_cluster.ts";
 import { freePort } from "../../interop/lib/ports.ts";
 import {
   ALL_RELEASES,
   defaultsOf,
+  EDITION_RELEASES,
   FILE_ENDING_RELEASES,
   ISTIOD_WATCH_RELEASES,
   PRIMARY_RELEASES,
@@ -249,7 +251,7 @@ for (const release of PRIMARY_RELEASES) {
 
 for (const release of STANDBY_RELEASES) {
   fullTest(
-    `released stores: ${release} keeps its second machines and a held takeover`,
+    `released stores: ${release} keeps its second machines and a refused takeover`,
     async () => {
       await using stack = new AsyncDisposableStack();
       const { read, open } = await unpack(archiveOf(release), stack);
@@ -259,9 +261,13 @@ for (const release of STANDBY_RELEASES) {
       assertEquals(await served(receiver.running), expected);
       const addresses = new Set(expected.match(/192\.0\.2\.\d/g));
       assertEquals(addresses, new Set(["192.0.2.2", "192.0.2.3", "192.0.2.4"]));
-      await assertSecondMachines(receiver);
+      await assertSecondMachines(receiver, release);
 
       const { alerts, sources } = await receiver.status();
+      if (EDITION_RELEASES.includes(release)) {
+        assertEquals(sources.filter(({ held }) => held), []);
+        return;
+      }
       assertMatch(alerts.find(({ kind }) => kind === "held").message, /remove 1 of 2 /);
       await receiver.confirm(sources.find(({ held }) => held).held.id);
       await receiver.expect(
@@ -278,5 +284,36 @@ for (const release of STANDBY_RELEASES) {
     assertEquals(await served(second), read("expected/second.yaml"));
     assertEquals((await routesOf(second)).match(/weight: \d+/g), Array(4).fill("weight: 50"));
     assertEquals((await served(await start("first"))).match(/192\.0\.2\.\d/g), ["192.0.2.1"]);
+  });
+}
+
+for (const release of EDITION_RELEASES) {
+  fullTest(`released stores: ${release} continues its TLS stages`, async () => {
+    await using stack = new AsyncDisposableStack();
+    const { start } = await unpack(archiveOf(release), stack);
+    const edge = await start("encrypting");
+    using istiod = new TlsIstiod();
+    await istiod.connect(edge.address);
+    await istiod.reaches(TLS_STAGES.after);
+    assertEquals(istiod.history[0], TLS_STAGES.running);
+    assertNotMatch(istiod.history.join("\n"), /8443 plain/);
+  });
+
+  // The edit is made before any connection, so only `editions.state` shows what it was edited from.
+  fullTest(`released stores: ${release} tells a machine's edit from other files`, async () => {
+    await using stack = new AsyncDisposableStack();
+    const { open } = await unpack(archiveOf(release), stack);
+    const sites = await Sites.create(stack, "shop");
+    const receiver = await sites.prepareReceiver();
+    await open("machines", receiver.running);
+    await sites.join("rig", ["--second"], "rig2");
+    await staysStandby(await sites.launch("rig2", filesOf("shop").rig2, false));
+
+    await sites.join("osl", ["--second"], "osl2");
+    const edited = filesOf("shop").osl2.map((one) => ({ ...one, endpoints: ["192.0.2.9"] }));
+    const second = await sites.prepareEdge("osl2", edited, false);
+    await open("second", second.running);
+    await second.synced();
+    assertMatch(await served(receiver.running), /192\.0\.2\.9/);
   });
 }

@@ -42,8 +42,8 @@ async function prepare({ machine }: World, ...further: string[]): Promise<void> 
   }));
 }
 
-function moveAll(world: World, hasOldReceiver = false): Promise<void>[] {
-  return MOVES.map((options) => new Move(world, { ...options, hasOldReceiver }).run());
+function moveAll(world: World): Promise<void>[] {
+  return MOVES.map((options) => new Move(world, options).run());
 }
 
 async function main(mesh: string | undefined): Promise<void> {
@@ -57,7 +57,7 @@ async function main(mesh: string | undefined): Promise<void> {
   } else if (mesh === "old receiver") {
     const world = await startWithSidecar(stack, true);
     await prepare(world);
-    await settle(moveAll(world, true));
+    await settle(moveAll(world));
   } else {
     const world = await startWithSidecar(stack, false);
     await prepare(world, "pay");

@@ -18,8 +18,6 @@ export interface MoveOptions {
   readonly portNames: Readonly<Record<Protocol, string>>;
   /** Further keys of the service. */
   readonly keys?: object;
-  /** Set if the receiver does not watch the pods. */
-  readonly hasOldReceiver?: boolean;
 }
 
 const SERVICE = {
@@ -70,7 +68,7 @@ export class Move {
     await callers.reach("50%, at the cluster IP", "machine", "pod");
     await this.save({ toCluster: 100 });
     await callers.reach("100%", "pod");
-    if (!this.#options.hasOldReceiver) await this.#crash(callers);
+    await this.#crash(callers);
     await this.save(undefined);
     await this.#awaitObjects([]);
     await callers.reach("the service is removed", "pod");

@@ -4,9 +4,12 @@
  *
  * @module
  */
+import { PROBE_NAME } from "../../../lib/kubernetes/sink/ambient/probe_entry.ts";
 import type { Launcher } from "../../app/daemon/running.ts";
 import type { Sites } from "../fixtures/sites.ts";
+import { tlsStateOf } from "../fixtures/tls_stages.ts";
 import {
+  AUTHORIZATION_POLICIES,
   type KubeObject,
   LEASES,
   type Resource,
@@ -34,6 +37,7 @@ export const RECORDED: Readonly<Record<string, Resource>> = {
   DestinationRule: { ...SERVICE_ENTRIES, plural: "destinationrules" },
   VirtualService: { ...SERVICE_ENTRIES, plural: "virtualservices" },
   WorkloadEntry: WORKLOAD_ENTRIES,
+  AuthorizationPolicy: AUTHORIZATION_POLICIES,
   Lease: LEASES,
   Secret: { group: "", version: "v1", plural: "secrets" },
 };
@@ -41,14 +45,24 @@ export const RECORDED: Readonly<Record<string, Resource>> = {
 /**
  * The fixture with the suffix `-sites` has the objects of {@link startEnrollingReplica}. In that with
  * `-copy`, two edges have the same service, and the second one's Lease offers its copy. That with
- * `-machines` has the sites of `../fixtures/machines.ts`.
+ * `-machines` has the sites of `../fixtures/machines.ts`, and that with `-tls` the running
+ * stages of `../fixtures/tls_stages.ts`. In that with `-policy`, a Lease has a policy whose name
+ * another edge has.
  */
 export function clusterFixtureUrl(
   release: Release,
-  suffix: "" | "-sites" | "-copy" | "-machines" = "",
+  suffix: "" | "-sites" | "-copy" | "-machines" | "-tls" | "-policy" = "",
 ): URL {
   const commit = RELEASES[release].slice(0, 8);
   return new URL(`../../testdata/clusters/${commit}${suffix}.json`, import.meta.url);
+}
+
+/** Returns {@link tlsStateOf} the objects in a namespace. */
+export async function tlsStateIn({ kube }: Scenario, namespace: string): Promise<string> {
+  const specsOf = async (kind: string) =>
+    (await kube.list(RECORDED[kind]!, namespace))
+      .filter(({ metadata }) => metadata.name !== PROBE_NAME).map(({ spec }) => spec);
+  return tlsStateOf(await specsOf("ServiceEntry"), await specsOf("DestinationRule"));
 }
 
 /** Starts a replica for these sites, with its Leases in their namespace. */

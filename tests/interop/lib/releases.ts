@@ -54,8 +54,11 @@ export const FILE_ENDING_RELEASES = ALL_RELEASES.filter((release) => isAtLeast(r
 /** The releases that store which endpoint is a primary, and which failing ones stay served. */
 export const PRIMARY_RELEASES = ALL_RELEASES.filter((release) => isAtLeast(release, "0.8.0"));
 
-/** The releases that store a site's second machine, the hold of its takeover, and `toCluster`. */
+/** The releases that store a site's second machine, and `toCluster`. */
 export const STANDBY_RELEASES = ALL_RELEASES.filter((release) => isAtLeast(release, "0.9.0"));
+
+/** The releases that store editions, the stages of TLS, and policies that wait for a name. */
+export const EDITION_RELEASES = ALL_RELEASES.filter((release) => isAtLeast(release, "0.10.0"));
 
 /** Returns the keys of a service that keep the defaults of a release, which its recordings have. */
 export function defaultsOf(release: Release): { exportTo?: string[] } {
