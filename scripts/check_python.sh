@@ -7,7 +7,7 @@ cd "$(dirname "$0")/../docs/examples"
 tools=$(mktemp -d)
 trap 'rm -rf "$tools"' EXIT
 python3 -m venv "$tools"
-"$tools/bin/pip" install --quiet --disable-pip-version-check ruff==0.17.8 mypy==2.5.0
+"$tools/bin/pip" install --quiet --disable-pip-version-check ruff==0.17.9 mypy==2.5.0
 
 options=(--isolated --no-cache --line-length 100)
 

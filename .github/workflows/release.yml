@@ -21,7 +21,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 360
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         # The tests build earlier releases from the history.
         with: { persist-credentials: false, fetch-depth: 0 }
       - uses: denoland/setup-deno@v2
@@ -30,13 +30,13 @@ jobs:
         run: deno task release check-tag "$GITHUB_REF_NAME"
       - run: deno task audit --strict
       - run: deno task test:published
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@v7
         with: { go-version: "1.27", cache: false }
-      - uses: actions/setup-node@v6
+      - uses: actions/setup-node@v7
         with: { node-version: "26" }
-      - uses: actions/setup-python@v6
+      - uses: actions/setup-python@v7
         with: { python-version-file: .python-version }
-      - uses: actions/setup-java@v5
+      - uses: actions/setup-java@v6
         with: { distribution: temurin, java-version: "25" }
       - uses: mamba-org/setup-micromamba@v3
       - name: Run every test at full size, as root for the network namespaces
@@ -55,14 +55,14 @@ jobs:
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 45
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with: { persist-credentials: false }
       - uses: denoland/setup-deno@v2
         with: { deno-version-file: .deno-version }
       - run: deno task compile --target ${{ matrix.target }}
       - run: deno task smoke dist/pinnace${{ matrix.extension }}
       - if: runner.os == 'Linux'
-        uses: actions/setup-go@v6
+        uses: actions/setup-go@v7
         with: { go-version: "1.27", cache: false }
       - if: runner.os == 'Linux'
         name: Run the binary against Istio's MCP sinks and an ADS client
@@ -71,7 +71,7 @@ jobs:
       - run: deno task release stage ${{ matrix.target }}
       - if: matrix.image
         run: scripts/image.sh build "$(deno task --quiet release version)" ${{ matrix.image }}
-      - uses: actions/upload-artifact@v6
+      - uses: actions/upload-artifact@v7
         with: { name: "part-${{ matrix.target }}", path: dist/release, if-no-files-found: error }
 
   assemble:
@@ -79,11 +79,11 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with: { persist-credentials: false }
       - uses: denoland/setup-deno@v2
         with: { deno-version-file: .deno-version }
-      - uses: actions/download-artifact@v7
+      - uses: actions/download-artifact@v8
         with: { pattern: part-*, merge-multiple: true, path: dist/release }
       - run: deno task package dist/release
       - name: Install and smoke-test the tarball
@@ -92,7 +92,7 @@ jobs:
           deno task smoke "$RUNNER_TEMP/npm/bin/pinnace"
       - run: deno task sbom
       - run: deno task release finish
-      - uses: actions/upload-artifact@v6
+      - uses: actions/upload-artifact@v7
         with: { name: release, path: dist/release, if-no-files-found: error }
 
   # Only this job can write, and it runs no code from a package registry.
@@ -105,9 +105,9 @@ jobs:
       contents: write
       packages: write
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with: { persist-credentials: false }
-      - uses: actions/download-artifact@v7
+      - uses: actions/download-artifact@v8
         with: { name: release, path: dist/release }
       - run: sha256sum --check SHA256SUMS
         working-directory: dist/release
