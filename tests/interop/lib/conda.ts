@@ -28,7 +28,7 @@ export const CONSUL_PEER: CondaPeer = {
 /** The linters of the release workflow and its scripts. */
 export const RELEASE_TOOLS: readonly CondaPeer[] = [
   { binary: "actionlint", spec: "actionlint=1.7.12", what: "the linter for GitHub workflows" },
-  { binary: "shellcheck", spec: "shellcheck=0.10.0", what: "the linter for shell scripts" },
+  { binary: "shellcheck", spec: "shellcheck=0.11.0", what: "the linter for shell scripts" },
 ];
 
 /** Installs a package in a temporary environment, and keeps only the peer's binary. */

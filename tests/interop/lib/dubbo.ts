@@ -8,7 +8,7 @@
 import { binary } from "./binaries.ts";
 import { type JsonLine, Process } from "./process.ts";
 
-/** The peers with Dubbo 3.2.8 and 3.3.7. */
+/** The peers with Dubbo 3.2.8 and 3.3.8. */
 export const DUBBO_PEERS = ["dubbo", "dubbo-3.3"] as const;
 
 export type DubboPeer = typeof DUBBO_PEERS[number];
