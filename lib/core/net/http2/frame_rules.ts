@@ -226,7 +226,7 @@ export class FrameRules {
     }
   }
 
-  /** Consumes an expected ACK or returns false. An unsolicited one crashes the runtime's HTTP/2. */
+  /** Consumes an expected ACK or returns false. An unsolicited one crashes Deno 2.9.6. */
   #consumeAck(kind: "pings" | "settings"): boolean {
     if (this.#unanswered[kind] === 0) return false;
     this.#unanswered[kind]--;

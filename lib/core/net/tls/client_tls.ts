@@ -181,8 +181,8 @@ export async function secureClient(
 }
 
 /**
- * The runtime is never given our CAs, because it matches those by name alone if a chain has a v1
- * certificate. It does verify chains to its built-in roots, which we have no permission to read.
+ * The runtime is never given our CAs, because Deno 2.9.6 matches those by name alone if a chain has
+ * a v1 certificate. It does verify chains to its built-in roots, which we have no permission to read.
  */
 function contextFor({ cert, key }: ClientTlsMaterial): tls.SecureContext {
   const own = cert === undefined || key === undefined ? {} : { cert, key };

@@ -19,7 +19,7 @@ function tcpHandleOf(raw: Socket): TcpHandle | undefined {
 
 /**
  * Makes pausing and resuming `secured` also apply to `raw`, its underlying connection. Otherwise
- * the runtime keeps reading without limit while a TLS socket is paused (Deno 2.9.6).
+ * the runtime keeps reading without limit while a TLS socket is paused (Deno 2.9.11).
  */
 export function propagateBackpressure(secured: TLSSocket, raw: Socket): void {
   const [pause, resume] = [secured.pause.bind(secured), secured.resume.bind(secured)];

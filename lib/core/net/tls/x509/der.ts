@@ -1,5 +1,5 @@
 /**
- * Restricts the ASN.1 library, which accepts BER, to DER. The runtime skips the handshake signature
+ * Restricts the ASN.1 library, which accepts BER, to DER. Deno 2.9.6 skips the handshake signature
  * check for a server certificate that it cannot decode, so accepting such a certificate would
  * authenticate a peer that does not hold the key.
  */

@@ -34,7 +34,7 @@ const NOT_V3 = "is not X.509 v3 (a v1 certificate has no extensions); reissue it
 export function leafFault(leaf: Certificate, usage: Usage): string | undefined {
   const { fields, keyUsage, netscapeType, basicConstraints } = leaf;
   const { role, trusted } = usage;
-  // For these two, the runtime may not have checked that the peer holds the key.
+  // For these two, Deno 2.9.6 may not have checked that the peer holds the key.
   if (fields.version !== Version.v3) return `${NOT_V3} with a subjectAltName`;
   if (leaf.hasUniqueIds) return "has obsolete unique identifiers";
   if (keyUsage && !LEAF_KEY_USAGES[role].some((one) => keyUsage.includes(one))) {

@@ -1,7 +1,7 @@
 /**
  * Verifies a peer's certificate chain. Every TLS client and server decides here, for full and
- * resumed handshakes alike. The runtime's `authorized` flag never suffices: it is set for some
- * unsigned chains and for every resumed session.
+ * resumed handshakes alike. The runtime's `authorized` flag never suffices: it is set for every
+ * resumed session, and in Deno 2.9.6 also for some unsigned chains.
  */
 import type { Buffer } from "node:buffer";
 import { LRUCache } from "lru-cache";
