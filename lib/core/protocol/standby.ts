@@ -27,7 +27,7 @@ export function standbyAnswer(
   };
 }
 
-/** Returns undefined for any other request. A receiver of 0.9.0 sends no verdict. */
+/** Returns undefined for any other request. A verdict that cannot be read is left out. */
 export function readStandbyAnswer(
   { errorDetail }: RequestResources,
 ): { readonly verdict: StandbyVerdict | undefined } | undefined {

@@ -13,8 +13,6 @@ export interface StoreOwner {
   readonly host: string;
   /** Time at which it acquired the lock, in ISO 8601 format. */
   readonly started: string;
-  /** Its release. `invite --second` of 0.9.0 refuses a receiver that states none. */
-  readonly version?: string;
 }
 
 /** An acquired lock. Disposing it releases the lock. */

@@ -66,13 +66,6 @@ Deno.test("standby: the text of the files counts only between two releases", () 
   assertEquals(warningsOf({ files: { digest, obstacle: "pinned" } }, later), [OTHER_FILES]);
 });
 
-Deno.test("standby: edges of 0.9.0 are compared by the services of their files, and the tunnel", () => {
-  const old = (content: string) => ({ edition: undefined, files: { digest, content } });
-  assertEquals(warningsOf(old("1"), old("1")), []);
-  assertEquals(warningsOf(old("1"), old("2")), [OTHER_FILES]);
-  assertEquals(warningsOf(old("1"), { ...old("1"), usesTunnel: true }), [OTHER_FILES]);
-});
-
 Deno.test("standby: it is not ready after an outage of a registry that only it has", () => {
   const outage = { counts: { ...reportWith().counts, registryOutages: 1 } };
   assertEquals(

@@ -43,14 +43,14 @@ export async function readReplicaSettings(
   namespace: string,
 ): Promise<Settings | SetupError> {
   const profile = await listedProfile(resources, namespace, signal);
-  if (profile === undefined) {
+  if (profile?.judging === undefined) {
     return new SetupError(
       `no replica has published its settings in the namespace ${namespace}`,
       "check --context and --receiver-namespace; replicas do so if they take invited sites, " +
         "with the chart's enrol.enabled or `receive.enrol`",
     );
   }
-  const { version = "0.9.0 or earlier", settings } = profile.judging ?? {};
+  const { version, settings } = profile.judging;
   if (version !== VERSION) return otherRelease(version);
   if (settings === undefined) {
     return new SetupError(

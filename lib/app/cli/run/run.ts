@@ -5,7 +5,6 @@ import { viewFolder } from "../../daemon/views/stored_views.ts";
 import { AdminListenError } from "../../admin/http.ts";
 import { TokenKeeper } from "../../admin/token.ts";
 import { logsToJournal } from "../../../base/log/journal.ts";
-import { VERSION } from "../../../base/util/version.ts";
 import { Log, StreamSink } from "../../../base/log/log.ts";
 import type { Finding } from "../../../base/model/finding.ts";
 import { openSourceStore } from "../../../sources/ingest/store/open_source_store.ts";
@@ -138,7 +137,6 @@ async function openStores(flags: StoreFlags, log: Log): Promise<Stores> {
         pid: Deno.pid,
         host: Deno.hostname(),
         started: new Date().toISOString(),
-        version: VERSION,
       },
       now: Date.now,
       onFinding,

@@ -6,7 +6,6 @@
  */
 import { Buffer } from "node:buffer";
 import { sha256 } from "../../../base/util/sha256.ts";
-import { VERSION } from "../../../base/util/version.ts";
 import * as z from "zod";
 import { appliedSchema } from "../../../sites/enrol/applied.ts";
 import { parseJson } from "../../../sites/enrol/record.ts";
@@ -23,8 +22,6 @@ const podSchema = z.object({
 
 const receiptSchema = z.object({
   instance: z.string(),
-  /** `invite --second` of 0.9.0 refuses a replica that states none. Earlier releases stored none. */
-  version: z.string().optional(),
   hasTunnels: z.boolean(),
   /** Absent outside a pod of this cluster. */
   runsIn: podSchema.optional(),
@@ -54,8 +51,8 @@ export class Receipts {
     }));
   }
 
-  async write(name: string, receipt: Omit<Receipt, "runsIn" | "version">): Promise<void> {
-    const text = JSON.stringify({ ...receipt, version: VERSION, runsIn: await this.#ownPod() });
+  async write(name: string, receipt: Omit<Receipt, "runsIn">): Promise<void> {
+    const text = JSON.stringify({ ...receipt, runsIn: await this.#ownPod() });
     const content = { labels: { [LABEL]: "applied" }, annotations: { [ANNOTATION]: text } };
     await this.#leases.edit(name, (lease) => lease && textOf(lease) === text ? undefined : content);
   }

@@ -17,7 +17,7 @@ export interface Advice {
   readonly wantsAnother: boolean;
   /** Set while the site has two machines, so that the edge should test its way to the backends. */
   readonly isPaired?: boolean;
-  /** `unasked` until the edge says that it is leaving. Absent if the receiver would not answer. */
+  /** `unasked` until the edge says that it is leaving. Absent before the first notice. */
   readonly successor?: Successor | "unasked";
 }
 
@@ -42,8 +42,7 @@ export function decodeAdvice(fields: HeaderFields): Advice {
     isPublished: fields.get("published") === "1",
     wantsAnother: fields.get("another") === "1",
     ...(fields.get("paired") === "1" && { isPaired: true }),
-    ...(fields.has("successor") &&
-      { successor: readSuccessor(fields.get("successor")) ?? "unasked" }),
+    successor: readSuccessor(fields.get("successor")) ?? "unasked",
   };
 }
 

@@ -1,5 +1,5 @@
 /** Tests the hand-over between a leaving edge and its hub. */
-import { assert, assertEquals, assertFalse } from "@std/assert";
+import { assert, assertEquals } from "@std/assert";
 import { Session } from "../../../../lib/sites/tunnel/transport/http2/session.ts";
 import { until } from "../../../core/net/sockets.ts";
 import { echo, SITE, TunnelPair } from "./tunnel_pair.ts";
@@ -148,17 +148,6 @@ function editNotices(edit): Disposable {
   };
   return { [Symbol.dispose]: () => Session.prototype.notify = notify };
 }
-
-Deno.test("leave: a receiver that names no successors is not asked", async () => {
-  using _notices = editNotices(({ successor: _, ...fields }) => fields);
-  const { pair, active } = await start();
-  await using _ = pair;
-  await addStandby(pair);
-  const state = stop(pair, active);
-  await until(() => state.took !== undefined, "the hand-over ends");
-  assertEquals(state.took, 0);
-  assertFalse(pair.hub.current(SITE).isSubstitute);
-});
 
 Deno.test("leave: the wait for an answer replaces the time of the connections", async () => {
   using _notices = editNotices((fields) => fields.leaving ? undefined : fields);
