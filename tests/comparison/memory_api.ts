@@ -161,7 +161,7 @@ export class MemoryApi {
       );
       metadata[field] = { ...Object.fromEntries(others), ...metadata[field] };
     }
-    metadata.managedFields = withManager(before, target, "Apply");
+    metadata.managedFields = withManager(before, target, "Apply", object.metadata.labels);
     const next = { ...object, metadata, ...(before?.status && { status: before.status }) };
     const stored = before === undefined ? this.#create(target, next) : this.#update(target, next);
     if (!target.query.has("dryRun")) this.#applied.set(stored.metadata.uid, object.metadata);
@@ -256,13 +256,15 @@ function hasOtherSpec(a: Json, b: Json): boolean {
   return !isDeepStrictEqual(a.spec, b.spec);
 }
 
-/** Returns `managedFields` with a claim to the spec. A writer does not read which fields it has. */
-function withManager(object: Json, { query }: Target, operation: string): Json[] {
+/** Returns `managedFields` with a claim to the whole spec, and to the labels of an apply. */
+function withManager(object: Json, { query }: Target, operation: string, labels = {}): Json[] {
   const entries: Json[] = object?.metadata.managedFields ?? [];
   // The default is the first word of the user agent.
   const manager = query.get("fieldManager") ?? "pinnace";
-  const entry = { manager, operation, fieldsV1: { "f:spec": {} } };
-  return entries.some((one) => isDeepStrictEqual(one, entry)) ? entries : [...entries, entry];
+  const claimed = Object.fromEntries(Object.keys(labels).map((key) => [`f:${key}`, {}]));
+  const fieldsV1 = { "f:spec": {}, "f:metadata": { "f:labels": claimed } };
+  const at = entries.findIndex((one) => one.manager === manager && one.operation === operation);
+  return entries.toSpliced(at < 0 ? entries.length : at, 1, { manager, operation, fieldsV1 });
 }
 
 /** https://www.rfc-editor.org/rfc/rfc7386 */

@@ -42,7 +42,7 @@ import { findBrokenForeignRoutes } from "./order/foreign_routes.ts";
 import { asAltered } from "./keys/findings.ts";
 import { isServiceClash } from "./findings.ts";
 import { withFurtherBlocks } from "./judge/waits.ts";
-import { type AmbientProbe, ambientProbeOf } from "./ambient/probe.ts";
+import { type AmbientProbe, ambientProbeOf, MAY_NOT_LEAD } from "./ambient/probe.ts";
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
 import { RivalWatch } from "./keys/rival_watch.ts";
 import { type Followed, MoveFollower } from "./write/move_follower.ts";
@@ -242,7 +242,8 @@ export class Reconciler<State extends DesiredState> {
       }
       const isSuperseded = () =>
         this.#state !== state && (!isFresh || clock.now() - time > SUPERSEDE_AFTER);
-      const requests = this.#unions.widen(batch, [planned.plan.writes, review.removable]);
+      const requests = this.#unions.widen(batch, [planned.plan.writes, review.removable])
+        .map(planned.awaitingWaypoint);
       const writer = new Writer(cluster, owner, signal, fence?.(), guarded.isOutdated);
       if (!await progress.run(requests, writer, time, isSuperseded)) return -Infinity;
     }
@@ -301,7 +302,8 @@ export class Reconciler<State extends DesiredState> {
       if (block !== undefined || ambientBlock === undefined) return block ?? [];
       if (this.#ambient.isAmbient) return ambientBlock;
       const cause = this.#ambient.ask(this.#probed.get(name)!, this.#onAnswer, this.#options.log);
-      return cause ? { ...ambientBlock, ...cause } : [];
+      // This block only reports, so it is not worth the wait for an election after each restart.
+      return cause && cause !== MAY_NOT_LEAD ? { ...ambientBlock, ...cause } : [];
     });
   }
 

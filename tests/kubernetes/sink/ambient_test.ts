@@ -28,10 +28,10 @@ class Edge extends AsyncDisposableStack {
   }
 
   write(objects: readonly IstioObject[]): void {
-    const manifests = objects.map(({ kind, name, spec }) => ({
+    const manifests = objects.map(({ kind, name, labels, spec }) => ({
       apiVersion: "networking.istio.io/v1",
       kind,
-      metadata: { namespace: "shop", name: name.split("/")[1] },
+      metadata: { namespace: name.split("/")[0], name: name.split("/")[1], labels },
       spec,
     }));
     this.writer.process.configure({}, manifests);
@@ -76,6 +76,20 @@ fullTest("ambient sink: a served entry that gains TLS waits for its waypoint", a
   assertEquals(await edge.served(), []);
   await edge.istiod.addWaypoint();
   assertEquals(await edge.served(), [ADDRESS]);
+});
+
+fullTest("ambient sink: an entry whose edit changes its waypoint waits again", async () => {
+  await using edge = new Edge();
+  await edge.istiod.addWaypoint();
+  edge.write(PAY);
+  await edge.writer.start();
+  const mistyped = [{ ...PAY[0]!, labels: { "istio.io/use-waypoint": "wayponit" } }, PAY[1]!];
+  for (const file of [mistyped, PAY.map((one) => ({ ...one, name: "bank/pay" }))]) {
+    assertEquals(await edge.served(), [ADDRESS]);
+    edge.write(file);
+    assertEquals(await edge.served(), []);
+    edge.write(PAY);
+  }
 });
 
 Deno.test("ambient: the guide's export of hand-written objects leaves out the probe", async () => {

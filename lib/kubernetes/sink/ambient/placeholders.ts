@@ -1,7 +1,8 @@
 /**
  * In ambient mode only a waypoint encrypts, and ztunnel sends plaintext to the endpoints of an entry
  * that has none. istiod reports a waypoint only in an entry that exists. So an entry that is new,
- * or gains TLS, is written without endpoints, as a "placeholder", which fails every request. No I/O.
+ * gains TLS or changes its waypoint is written without endpoints, as a "placeholder", which fails
+ * every request. No I/O.
  */
 import { type BlockCause, type BlockedObject, keyOf } from "../../../base/model/blocks.ts";
 import { OUT_OF_SERVICE_ANNOTATION } from "../../../base/model/registry_annotation.ts";
@@ -12,9 +13,10 @@ import type { StringMap } from "../../../base/wire/messages.ts";
 import { editEntry } from "../../../core/snapshot/endpoints.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { isGone, type LiveObject, ownerLabel, summarizeDesired } from "../live/objects.ts";
-import { AWAITS_WAYPOINT_KEY } from "../live/waypoint_binding.ts";
+import { AWAITS_WAYPOINT_KEY, USE_WAYPOINT } from "../live/waypoint_binding.ts";
 import type { PlanInput } from "../plan/plan.ts";
-import { holdersOf, isPlaceholder } from "./holders.ts";
+import { editsWaypoint, holdersOf, isPlaceholder } from "./holders.ts";
+import { PROBE_NAME } from "./probe_entry.ts";
 import { type TlsHistory, withRulesInCluster } from "./tls_history.ts";
 import { waitOf } from "./waypoint_waits.ts";
 
@@ -46,7 +48,7 @@ export function withPlaceholders<Input extends PlanInput>(
     const object = { kind: SERVICE_ENTRY, name: entry.name };
     const wait = refused.has(keyOf(object)) ? undefined : waits.of(entry);
     if (wait === undefined) continue;
-    waiting.push(placeholderFor(entry, wait.holder));
+    waiting.push(placeholderFor(entry, wait.holder, input));
     // Until the cluster has the placeholder, its write may have a cause of its own.
     if (wait.holder !== undefined) blocked.push({ ...object, ...wait.cause });
   }
@@ -56,7 +58,7 @@ export function withPlaceholders<Input extends PlanInput>(
     const holder = holdersOf(one.resource, input).find(isPlaceholder) ??
       waits.of(one.resource)?.holder;
     if (holder === undefined) continue;
-    const resource = placeholderFor(one.resource, holder);
+    const resource = placeholderFor(one.resource, holder, input);
     refused.set(key, { ...one, resource });
     if (entries?.get(resource.name)) waiting.push(resource);
   }
@@ -89,9 +91,14 @@ class EntryWaits {
 
     const holders = holdersOf(entry, input);
     if (holders.length === 0 && !mayBegin) return undefined;
+    // The old entry of a move is served until the new one exists, but says nothing of its waypoint.
+    if (own !== undefined && holders.includes(own) && isPlaceholder(own)) {
+      return waitAt(own, entry, input);
+    }
     if (holders.every(isPlaceholder)) return waitAt(holders[0], entry, input);
     const served = holders.find((one) => one.owner !== undefined && !isPlaceholder(one));
     if (!mayLoseEndpoints || served === undefined) return undefined;
+    if (status === "hidden") return waitAt(served, entry, input);
     // A rule that is blocked changes nothing for the callers, so it must not end the service.
     return waitAt(served, entry, this.#inCluster ??= withRulesInCluster(input));
   }
@@ -107,10 +114,16 @@ function waitAt(
 }
 
 /** An entry that had endpoints is marked, so that neither the guard nor other sites keep them. */
-function placeholderFor(entry: Resource, holder: LiveObject | undefined): Resource {
+export function placeholderFor(
+  entry: Resource,
+  holder: LiveObject | undefined,
+  input: PlanInput,
+): Resource {
   const wasServed = holder !== undefined &&
     (!isPlaceholder(holder) || OUT_OF_SERVICE_ANNOTATION in holder.annotations);
-  return wasServed ? ofServedEntry(entry) : ofNewEntry(entry);
+  const placeholder = wasServed ? ofServedEntry(entry) : ofNewEntry(entry);
+  const hasOldReport = holder?.waypoint?.isBound && editsWaypoint(entry, holder, input);
+  return hasOldReport ? withMissingWaypoint(placeholder) : placeholder;
 }
 
 /** Whether a wanted entry is the placeholder of one that had endpoints. */
@@ -124,6 +137,14 @@ const ofNewEntry = cachedByIdentity((entry: Resource): Resource => placeholderOf
 const ofServedEntry = cachedByIdentity((entry: Resource): Resource =>
   placeholderOf(entry, { [OUT_OF_SERVICE_ANNOTATION]: "true" })
 );
+
+/** Makes istiod withdraw its report of the old waypoint, which would pass for one of the new. */
+const withMissingWaypoint = cachedByIdentity((placeholder: Resource): Resource => {
+  const decoded = decodeEntry(placeholder);
+  if (decoded === undefined) return placeholder;
+  const labels = { ...decoded.labels, [USE_WAYPOINT]: PROBE_NAME };
+  return editEntry(placeholder, { ...decoded, labels }, {});
+});
 
 /** With any other resolution, ztunnel would find a backend without endpoints. */
 function placeholderOf(entry: Resource, marks: StringMap): Resource {

@@ -4,10 +4,10 @@
  * names a missing waypoint. So the probe creates such an entry, exported to nobody.
  *
  * Silence may also mean that no istiod leads. So it is no answer if the cluster has the Lease for
- * which only istiods with ambient mode compete. If the account cannot tell, the address that any
- * leading istiod allocates to the probe shows that one runs. A mesh may allocate none, so services
- * wait only as long as an election takes. The probe then stays, and a late answer still makes them
- * wait (`tls_history.ts`).
+ * which only istiods with ambient mode compete. If the account cannot tell, services wait as
+ * long as an election takes. An address that istiod allocates to the probe shows only that one runs,
+ * because each task has its own election. The probe then stays, and a late answer still makes the
+ * services wait (`tls_history.ts`).
  */
 import type { Logger } from "../../../base/log/log.ts";
 import type { BlockCause } from "../../../base/model/blocks.ts";
@@ -42,11 +42,17 @@ const ASKING: BlockCause = {
   remedy: `it continues within ${ANSWER_TIME / 1000} s`,
 };
 
-const NO_ISTIOD: BlockCause = {
+/** An istiod runs, and either lacks ambient mode or does not lead yet. */
+export const MAY_NOT_LEAD: BlockCause = {
   code: "deferred",
   reason: "no istiod has answered whether it has ambient mode, in which TLS needs a waypoint",
-  remedy: `it continues within ${ELECTION_TIME / 1000} s; check that istiod runs, or spare this ` +
-    `wait by letting the account list the Lease ${LEADER_LEASE}`,
+  remedy: `it continues within ${ELECTION_TIME / 1000} s; to spare this wait, let the account ` +
+    `list the Lease ${LEADER_LEASE}, as the chart's \`readIstioLease\` does`,
+};
+
+const NO_ISTIOD: BlockCause = {
+  ...MAY_NOT_LEAD,
+  remedy: `${MAY_NOT_LEAD.remedy}; also check that istiod runs`,
 };
 
 function noLeader(lease: string): BlockCause {
@@ -67,8 +73,8 @@ export class AmbientProbe {
   readonly #found = new AbortController();
   /** By namespace, because istiod may ignore some. */
   readonly #silentAt = new Map<string, number>();
-  /** By namespace, the time at which its present probe was first found without an address. */
-  readonly #unseenAt = new Map<string, number>();
+  /** By namespace, the time at which its present probe was first found unanswered. */
+  readonly #unansweredAt = new Map<string, number>();
   readonly #failures = new Map<string, BlockCause>();
   /** By namespace, the listeners of each running probe. */
   readonly #running = new Map<string, Set<() => void>>();
@@ -178,13 +184,9 @@ export class AmbientProbe {
   async #doubtOfSilence(namespace: string): Promise<BlockCause | undefined> {
     const leases = await findLeaderLeases(this.#cluster);
     if (leases !== undefined) return leases[0] === undefined ? undefined : noLeader(leases[0]);
-    // An address that comes late ends no wait, because istiod has one election for each task.
-    if (!this.#unseenAt.has(namespace)) {
-      if (await probeHasAddress(this.#cluster, namespace)) return undefined;
-      this.#unseenAt.set(namespace, this.#cluster.clock.now());
-    }
-    const waited = this.#cluster.clock.now() - this.#unseenAt.get(namespace)!;
-    return waited < ELECTION_TIME ? NO_ISTIOD : undefined;
+    const now = this.#cluster.clock.now();
+    if (now - this.#unansweredAt.getOrInsert(namespace, now) >= ELECTION_TIME) return undefined;
+    return await probeHasAddress(this.#cluster, namespace) ? MAY_NOT_LEAD : NO_ISTIOD;
   }
 
   /** Schedules the deletion of any process's probe, because that process may end before it. */
@@ -194,7 +196,7 @@ export class AmbientProbe {
     if (known?.uid === uid) return;
     known?.cancel.abort();
     this.#expiries.delete(namespace);
-    this.#unseenAt.delete(namespace);
+    this.#unansweredAt.delete(namespace);
     if (uid === undefined) return;
     const cancel = new AbortController();
     this.#expiries.set(namespace, { uid, cancel });

@@ -1,6 +1,6 @@
 /** The ServiceEntry by which `probe.ts` asks istiod whether it has ambient mode. No I/O. */
 import { MANAGED_BY } from "../live/objects.ts";
-import { USE_WAYPOINT } from "../mesh/waypoints.ts";
+import { USE_WAYPOINT } from "../live/waypoint_binding.ts";
 
 export const PROBE_NAME = "pinnace-ambient-probe";
 

@@ -2,9 +2,14 @@
 import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
 import { cachedByIdentity } from "../../../base/util/cached_by_identity.ts";
 import { Multimap } from "../../../base/util/indexes/multimap.ts";
-import { appliedToAnyCaller } from "../../../core/convert/analysis/applied_rules.ts";
+import {
+  appliedToAnyCaller,
+  isPrivate,
+  type ScopedRule,
+} from "../../../core/convert/analysis/applied_rules.ts";
 import { coveringHosts } from "../../../core/convert/analysis/visibility_index.ts";
-import { RULE } from "../../../core/safety/resolve/host_changes.ts";
+import { renderResource } from "../../../core/convert/render.ts";
+import { ROUTE, RULE } from "../../../core/safety/resolve/host_changes.ts";
 import { findByHost } from "../../../core/safety/resolve/host_index.ts";
 import {
   allPoliciesAt,
@@ -12,9 +17,12 @@ import {
   type RulePolicies,
   scoped,
 } from "../../../core/safety/rule_policies.ts";
+import type { Collection } from "../../../core/snapshot/collection.ts";
 import { outlineOfEntry, outlineOfLive, outlineOfRule } from "../keys/outlines.ts";
-import { liveRulesFor, spellingsOf } from "../keys/tls_threats.ts";
-import { type LiveObject, summarizeDesired } from "../live/objects.ts";
+import { spellingsOf } from "../keys/tls_threats.ts";
+import { ruledHostKey, ruleKey } from "../live/index_keys.ts";
+import { isGone, type LiveObject, summarizeDesired } from "../live/objects.ts";
+import { list } from "../live/spec_summary.ts";
 import type { PlanInput } from "../plan/plan.ts";
 
 type Refusals = NonNullable<PlanInput["refused"]>;
@@ -27,38 +35,59 @@ const refusedRulesByHost = cachedByIdentity((refused: Refusals): Multimap<Resour
   return byHost;
 });
 
+const hostsBehindGateways = cachedByIdentity((routes: Collection): Set<string> => {
+  const atGateways = Iterator.from(routes).filter((route) =>
+    summarizeDesired(route).problem === undefined &&
+    list(renderResource(route).spec?.gateways).some((name) => name !== "mesh")
+  );
+  return new Set(atGateways.flatMap((route) => summarizeDesired(route).routedHosts ?? []));
+});
+
+type TlsRule = RulePolicies & ScopedRule;
+
 /**
- * Returns the rules of the entry's namespace that encrypt one of its ports for a caller. The mesh's own
- * mutual TLS needs no waypoint. Once the entry has a `placeholder`, its rules in the cluster count
- * too, because their change may be blocked, or the source may not have sent them again yet.
+ * Returns the owner's rules, in any namespace, that encrypt one of an entry's ports for a caller. The
+ * mesh's own mutual TLS needs no waypoint. Once the entry has a `placeholder`, its rules in the cluster
+ * count too, because their change may be blocked, or the source may not have sent them again yet.
  */
 export function tlsRulesFor(
   entry: Resource,
   placeholder: LiveObject | undefined,
   input: PlanInput,
-): RulePolicies[] {
-  const { desired, refused, clusterDomain } = input;
+): TlsRule[] {
+  const { desired, refused, objects, clusterDomain } = input;
   const rules = desired.get(RULE);
   if (!rules?.size && !refused?.size && placeholder === undefined) return [];
   const namespace = namespaceOf(entry.name);
-  const isLocal = ({ name }: Resource): boolean => namespaceOf(name) === namespace;
-  const rulesFor = (pattern: string): RulePolicies[] => {
-    const spellings = spellingsOf(pattern, namespace, clusterDomain);
-    const sent = spellings.flatMap((host) => [
+  const rulesSpelled = (host: string, pattern: string): TlsRule[] => {
+    const sent = [
       ...rules ? findByHost(RULE, rules, host) : [],
       ...refused ? refusedRulesByHost(refused).get(host) : [],
-    ]);
-    const kept = placeholder === undefined
-      ? []
-      : liveRulesFor(RULE, namespace, pattern, input).filter((one) =>
-        one.owner === placeholder.owner
-      );
-    const readable = sent.filter((one) => isLocal(one) && !summarizeDesired(one).problem);
-    return [...readable.map(outlineOfRule), ...kept.map(outlineOfLive)];
+    ].filter((one) => !summarizeDesired(one).problem);
+    // Only the key with a namespace ignores the case of a host.
+    const keys = placeholder ? [ruleKey(host), ruledHostKey(RULE, namespace, host)] : [];
+    const kept = [...new Set(keys.flatMap((key) => [...objects.find(key)]))]
+      .filter((one) => one.owner === placeholder!.owner && !isGone(one));
+    return [
+      ...sent.map((one) => scoped(outlineOfRule(one), one.name, pattern)),
+      ...kept.map((one) => scoped(outlineOfLive(one), one.name, pattern)),
+    ];
   };
-  const appliedTo = (host: string): RulePolicies[] => {
-    const covering = [...coveringHosts(host)]
-      .flatMap((pattern) => rulesFor(pattern).map((one) => scoped(one, entry.name, pattern)));
+  const rulesFor = (pattern: string): TlsRule[] => {
+    // A short name stands for a host only in the namespace that is part of that host.
+    const [, home = ""] = pattern.split(".", 2);
+    return spellingsOf(pattern, home, clusterDomain).flatMap((host) =>
+      rulesSpelled(host, pattern).filter((one) => host === pattern || one.namespace === home)
+    );
+  };
+  const routes = desired.get(ROUTE);
+  // A gateway encrypts by itself.
+  const isForGateway = (rule: TlsRule, host: string): boolean =>
+    rule.namespace !== namespace && isPrivate(rule) &&
+    (rule.isSelective || (routes !== undefined && hostsBehindGateways(routes).has(host)));
+  const appliedTo = (host: string): TlsRule[] => {
+    const covering = [...coveringHosts(host)].flatMap(rulesFor)
+      .filter((rule) => !isForGateway(rule, host));
     if (covering.length === 0) return [];
     return appliedToAnyCaller(
       host,

@@ -2,10 +2,13 @@
 import { isVisibleTo } from "../../../base/model/audience.ts";
 import type { BlockCause } from "../../../base/model/blocks.ts";
 import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
+import { searchedNamespaces } from "../../../core/convert/analysis/applied_rules.ts";
 import { outlineOfEntry } from "../keys/outlines.ts";
 import { type LiveObject, summarizeDesired } from "../live/objects.ts";
-import { USE_WAYPOINT, waypointRemedy } from "../mesh/waypoints.ts";
+import { USE_WAYPOINT } from "../live/waypoint_binding.ts";
+import { waypointRemedy } from "../mesh/waypoints.ts";
 import type { PlanInput } from "../plan/plan.ts";
+import { editsWaypoint } from "./holders.ts";
 import { tlsRulesFor } from "./tls_rules.ts";
 
 /** `holder` is the entry in the cluster, in which istiod reports the waypoint. */
@@ -28,14 +31,30 @@ export function waitOf(
       `otherwise ${waypointRemedy(namespace, labels, waypoint !== undefined)}`;
     return awaitsWaypoint(cause, remedy);
   }
+  if (editsWaypoint(entry, holder!, input)) {
+    return awaitsWaypoint("istiod has not reported its new waypoint", "check that istiod runs");
+  }
   if (waypoint.name === undefined) return undefined;
   const viewer = namespaceOf(waypoint.name);
-  const isSeen = ({ exportTo }: { readonly exportTo: readonly string[] }): boolean =>
-    isVisibleTo({ namespace, exportTo }, viewer);
-  if (isSeen(outlineOfEntry(entry)) && rules.some(isSeen)) return undefined;
+  const searched = searchedNamespaces({ caller: viewer, service: namespace });
+  // The rules in the cluster may be about to change.
+  const sent = tlsRulesFor(entry, undefined, input);
+  const found = (sent.length > 0 ? sent : rules).filter((one) => searched.includes(one.namespace));
+  if (found.length === 0) {
+    return awaitsWaypoint(
+      `its waypoint ${waypoint.name} gets no DestinationRule from ${rules[0]!.namespace}`,
+      `put the rule in ${namespace} too`,
+    );
+  }
+  const exported = { namespace, exportTo: outlineOfEntry(entry).exportTo };
+  if (isVisibleTo(exported, viewer) && found.some((one) => isVisibleTo(one, viewer))) {
+    return undefined;
+  }
   return awaitsWaypoint(
     `\`exportTo\` omits the namespace of its waypoint ${waypoint.name}`,
-    `add ${viewer} to the service's \`exportTo\``,
+    isVisibleTo(exported, viewer) && found[0]!.namespace !== namespace
+      ? `add ${viewer} to the \`exportTo\` of its DestinationRule in ${found[0]!.namespace}`
+      : `add ${viewer} to the service's \`exportTo\``,
   );
 }
 

@@ -3,7 +3,8 @@ import type { BlockCause, ObjectName } from "../../../base/model/blocks.ts";
 import { namespaceOf } from "../../../base/model/resource.ts";
 import { type MoveAdvice, READ_PODS_REMEDY } from "../../../base/model/service_clash.ts";
 import { type ObjectProblem, problem, RULES } from "../findings.ts";
-import { USE_WAYPOINT, waypointRemedy } from "../mesh/waypoints.ts";
+import { USE_WAYPOINT } from "../live/waypoint_binding.ts";
+import { waypointRemedy } from "../mesh/waypoints.ts";
 
 const ADOPT_ROUTE = "move that VirtualService into the service's file, where it follows the share";
 

@@ -31,7 +31,7 @@ import { routedHostKey, workloadsKey } from "../live/index_keys.ts";
 import { isGone, type LiveObject, ownerLabel, summarizeDesired } from "../live/objects.ts";
 import type { ReadyPods } from "../live/ready_pods.ts";
 import { SELECTOR_KEY } from "../live/spec_summary.ts";
-import { USE_WAYPOINT } from "../mesh/waypoints.ts";
+import { USE_WAYPOINT } from "../live/waypoint_binding.ts";
 import { type MoveForm, portNamesIn } from "../plan/move_forms.ts";
 import { type PlanInput, serviceOf } from "../plan/plan.ts";
 import type { GrantsOf } from "./confinement.ts";

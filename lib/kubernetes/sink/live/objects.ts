@@ -4,6 +4,7 @@
  */
 import { errorMessage } from "../../../base/util/error_message.ts";
 import { intern, internValues } from "../../../base/util/intern.ts";
+import { isMapping } from "../../../base/util/is_mapping.ts";
 import { type RenderedObject, renderResource } from "../../../core/convert/render.ts";
 import type { Resource } from "../../../base/model/resource.ts";
 import { contentHash } from "../../../base/wire/hash.ts";
@@ -17,7 +18,7 @@ import { type Placement, PLACEMENT_KEY, type PlannedObject, unplace } from "./pl
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../../core/snapshot/instances.ts";
 import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
 import { outlineRule } from "./rule_outline.ts";
-import { type WaypointBinding, waypointBindingOf } from "./waypoint_binding.ts";
+import { WAYPOINT_LABELS, type WaypointBinding, waypointBindingOf } from "./waypoint_binding.ts";
 
 export const FIELD_MANAGER = "pinnace";
 
@@ -85,6 +86,8 @@ export interface LiveObject extends Content, IstiodAddresses {
   readonly addedNames?: readonly string[];
   /** The waypoint that istiod reports for an entry or Service. It changes without any write. */
   readonly waypoint?: WaypointBinding;
+  /** The labels for an entry's waypoint that someone else has added. An apply leaves them in place. */
+  readonly addedWaypointLabels?: StringMap;
 }
 
 const NONE: StringMap = {};
@@ -135,6 +138,9 @@ export function summarizeLive(kind: string, object: ApiObject): LiveObject {
   const waypoint = kind === SERVICE_ENTRY || kind === SERVICE
     ? waypointBindingOf(object.status)
     : undefined;
+  const added = kind === SERVICE_ENTRY && owner !== undefined
+    ? WAYPOINT_LABELS.filter((key) => key in labels && !isAppliedLabel(key, managedFields))
+    : NO_NAMES;
   const manager = owner === undefined && kind !== SERVICE ? managerOf(metadata) : undefined;
   return {
     kind,
@@ -157,8 +163,19 @@ export function summarizeLive(kind: string, object: ApiObject): LiveObject {
     ...(tunnel && { tunnel }),
     ...(addedNames && { addedNames }),
     ...(waypoint && { waypoint }),
+    ...(added.length > 0 &&
+      { addedWaypointLabels: Object.fromEntries(added.map((key) => [key, labels[key]!])) }),
     ...istiodAddresses,
   };
+}
+
+function isAppliedLabel(key: string, managedFields: readonly ManagedFields[]): boolean {
+  return managedFields.some(({ manager, operation, fieldsV1 }) => {
+    const metadata = isMapping(fieldsV1) && fieldsV1["f:metadata"];
+    const labels = isMapping(metadata) && metadata["f:labels"];
+    return manager === FIELD_MANAGER && operation === "Apply" && isMapping(labels) &&
+      `f:${key}` in labels;
+  });
 }
 
 export function plannedOf({ kind, name, spec, labels }: LiveObject): PlannedObject {

@@ -6,9 +6,17 @@
 import { intern } from "../../../base/util/intern.ts";
 import { isMapping } from "../../../base/util/is_mapping.ts";
 import { truncate } from "../../../base/util/text.ts";
+import type { StringMap } from "../../../base/wire/messages.ts";
 import { mappings } from "./spec_summary.ts";
 
 export const WAYPOINT_BOUND = "istio.io/WaypointBound";
+
+export const USE_WAYPOINT = "istio.io/use-waypoint";
+
+const USE_WAYPOINT_NAMESPACE = "istio.io/use-waypoint-namespace";
+
+/** The labels by which an entry chooses its waypoint. */
+export const WAYPOINT_LABELS: readonly string[] = [USE_WAYPOINT, USE_WAYPOINT_NAMESPACE];
 
 /** The annotation of an entry that gets no endpoints until it has a waypoint. */
 export const AWAITS_WAYPOINT_KEY = "pinnace/awaits-waypoint";
@@ -45,6 +53,12 @@ export function waypointBindingOf(status: unknown): WaypointBinding | undefined 
   }
   const name = ATTACHED_TO.exec(message)?.[1];
   return { isBound: true, name: name && intern(name) };
+}
+
+/** Returns the `namespace/name` that an entry's labels ask for, or undefined if its namespace decides. */
+export function waypointNamedBy(labels: StringMap, namespace: string): string | undefined {
+  const name = labels[USE_WAYPOINT];
+  return name && `${labels[USE_WAYPOINT_NAMESPACE] ?? namespace}/${name}`;
 }
 
 function textOf(value: unknown): string {

@@ -10,7 +10,7 @@ import { type CheckStep, unverified, warning } from "../../../core/plugin/diagno
 import type { KeyedEntry, KeyedRule } from "../keys/entry_keys.ts";
 import { formatKeys } from "../keys/findings.ts";
 import type { LiveObject } from "../live/objects.ts";
-import { AWAITS_WAYPOINT_KEY } from "../live/waypoint_binding.ts";
+import { AWAITS_WAYPOINT_KEY, USE_WAYPOINT } from "../live/waypoint_binding.ts";
 import { isFalse, isTrue, type Mesh } from "./settings.ts";
 
 export interface WaypointUse extends KeyedEntry {
@@ -30,8 +30,6 @@ interface Gap {
 
 /** Joins a cause and its effect on the rules of a service. */
 type Describe = (cause: string, rules: readonly KeyedRule[]) => string;
-
-export const USE_WAYPOINT = "istio.io/use-waypoint";
 
 const MAX_LISTED = 5;
 const MAX_STEPS = 20;

@@ -9,6 +9,7 @@ import type { Cluster } from "../live/cluster.ts";
 import { newTlsEntries, type NewTlsEntry } from "../ambient/new_tls_entries.ts";
 import { withPlaceholders } from "../ambient/placeholders.ts";
 import { TlsHistory } from "../ambient/tls_history.ts";
+import { awaitingWaypoint } from "../ambient/waypoint_edits.ts";
 import { withoutAddedAddresses } from "../judge/added_addresses.ts";
 import { withAdoptions } from "../judge/adoptions.ts";
 import { withoutLosersRules } from "../judge/lost_hosts.ts";
@@ -81,6 +82,8 @@ export interface OwnerPlan extends Pick<StepsInput, "plan" | "workloads"> {
   readonly moves: readonly MoveVerdict[];
   /** The entries that must not get TLS unless istiod lacks ambient mode. */
   readonly unlessAmbient: readonly NewTlsEntry[];
+  /** Returns the request to send for a step. In ambient mode, it may first be for a placeholder. */
+  readonly awaitingWaypoint: (step: WriteStep) => WriteStep;
   /** The verdict of the grants, if any source has restrictions. */
   readonly confinement: Confinement | undefined;
   /**
@@ -233,6 +236,8 @@ export class Planner {
       adapted: asSent.desired,
       moves: servedMoves(moves, { ...result, waits }),
       unlessAmbient: isAmbient ? [] : newTlsEntries(result, input, this.#tlsHistory),
+      awaitingWaypoint: (step) =>
+        isAmbient ? awaitingWaypoint(step, grouped.input, this.#tlsHistory) : step,
       confinement,
       needsRecheck: hasRefusals || shaped.problems.length > 0 || site?.needsRecheck === true ||
         result.awaitsOtherSites === true,

@@ -14,8 +14,10 @@ export class Istiod {
   showsLease = true;
   /** Whether an istiod allocates an address to the probe. */
   allocates = false;
-  readonly #cluster = memoryCluster();
-  #waypoint: string | undefined;
+  readonly #cluster = memoryCluster(["bank", "web", "egress", "istio-system"]);
+  /** By namespace, the waypoint that its label names. */
+  readonly #enrolled = new Map<string, string>();
+  readonly #waypoints = new Set<string>();
 
   readonly cluster = {
     ...this.#cluster,
@@ -37,9 +39,21 @@ export class Istiod {
     return this.#report();
   }
 
-  addWaypoint(name = "shop/waypoint"): Promise<void> {
-    this.#waypoint = name;
+  /** Adds a waypoint, and makes it the default of the `enrolled` namespaces. */
+  addWaypoint(name = "shop/waypoint", enrolled = ["shop"]): Promise<void> {
+    this.#waypoints.add(name);
+    for (const namespace of enrolled) this.#enrolled.set(namespace, name);
     return this.#report();
+  }
+
+  /** Returns the waypoint that an entry asks for, and whether it exists. */
+  waypointOf({ namespace, labels = {} }: Json): { name?: string; exists: boolean } {
+    const label = labels["istio.io/use-waypoint"];
+    if (label === "none") return { exists: false };
+    const name = label === undefined
+      ? this.#enrolled.get(namespace)
+      : `${labels["istio.io/use-waypoint-namespace"] ?? namespace}/${label}`;
+    return { name, exists: this.#waypoints.has(name) };
   }
 
   /** An istiod of any mode begins to allocate addresses. */
@@ -48,10 +62,10 @@ export class Istiod {
     return this.#report();
   }
 
-  async #setStatus(name: string, status: object): Promise<void> {
+  async #setStatus({ namespace, name }: Json, status: object): Promise<void> {
     await this.#cluster.send({
       method: "PATCH",
-      path: `${ENTRIES}/${name}`,
+      path: `${ENTRIES.replace("shop", namespace)}/${name}`,
       headers: { "content-type": "application/merge-patch+json" },
       json: JSON.stringify({ status }),
     });
@@ -61,16 +75,17 @@ export class Istiod {
     for (const one of this.allocates ? await this.#cluster.list("serviceentries") : []) {
       if (one.metadata.name !== PROBE_NAME) continue;
       const addresses = [{ host: one.spec.hosts[0], value: "240.240.0.1" }];
-      await this.#setStatus(PROBE_NAME, { addresses });
+      await this.#setStatus(one.metadata, { addresses });
     }
-    for (const { metadata } of this.isAmbient ? await this.#cluster.list("serviceentries") : []) {
-      const label = metadata.labels?.["istio.io/use-waypoint"];
-      if (label === "none" || (label ?? this.#waypoint) === undefined) continue;
-      const condition = label === undefined
-        ? { status: "True", message: `Successfully attached to waypoint ${this.#waypoint}` }
+    const entries = this.isAmbient ? await this.#cluster.list("serviceentries") : [];
+    for (const { metadata, status } of entries) {
+      const { name, exists } = this.waypointOf(metadata);
+      if (name === undefined && status?.conditions === undefined) continue;
+      const condition = exists
+        ? { status: "True", message: `Successfully attached to waypoint ${name}` }
         : { status: "False", reason: "WaypointIsNotReady" };
-      const conditions = [{ type: "istio.io/WaypointBound", ...condition }];
-      await this.#setStatus(metadata.name, { conditions });
+      const conditions = name ? [{ type: "istio.io/WaypointBound", ...condition }] : null;
+      await this.#setStatus(metadata, { conditions });
     }
   }
 }

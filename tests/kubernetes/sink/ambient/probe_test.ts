@@ -51,12 +51,24 @@ Deno.test("probe: a narrow account waits out an election, although an address co
   assertEquals([await served(world), blocksOf(site), [...seen]], [[], WAITING, []]);
 });
 
-Deno.test("probe: a narrow account serves at once beside an istiod with only sidecars", async () => {
+Deno.test("probe: a narrow account waits for an istiod that allocates, but does not lead", async () => {
+  await using rig = await startNarrow();
+  const { world, istiod, seen } = rig;
+  await istiod.allocate();
+  const site = await world.connect("a", []);
+  site.publish(PAY);
+  await world.time.sleep(60_000);
+  assertMatch(site.blocks.get(ENTRY)!.remedy!, /the chart's `readIstioLease` does$/);
+  await istiod.lead();
+  assertEquals([await served(world), blocksOf(site), [...seen]], [[], WAITING, []]);
+});
+
+Deno.test("probe: a narrow account serves after an election's time, with only sidecars", async () => {
   await using rig = await startNarrow();
   const { world, istiod, seen } = rig;
   await istiod.allocate();
   (await world.connect("a", [])).publish(PAY);
-  await world.time.sleep(15_000);
+  await world.time.sleep(80_000);
   assertEquals([...seen], [ADDRESS]);
   await world.time.sleep(2 * PROBE_LIFETIME);
   assertEquals((await rig.entries()).map(({ metadata }) => metadata.name), ["pay"]);
