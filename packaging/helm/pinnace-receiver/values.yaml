@@ -76,6 +76,10 @@ kinds: [ServiceEntry, VirtualService, DestinationRule]
 # with one, and give the machines the traffic of a moving service while no pod is ready.
 readServices: true
 
+# With `namespaces`, adds a ClusterRole that may list one of istiod's Leases, which shows whether the
+# mesh has ambient mode. Without it, a new service with TLS may wait 65 s for istiod to say so.
+readIstioLease: false
+
 # Further Pinnace settings, such as `log`, `limits`, `push.stagePause` or `admin.allow`.
 config: {}
 

@@ -30,6 +30,12 @@ export async function initAndInvite(kube: Kube): Promise<void> {
   const invite = ["invite", "fra", "--namespace", "till", ...flags];
   // `Pod` probes in plaintext. The kubelet of requests_test.ts covers `config.admin.tls`.
   await install({ config: {} });
+  const account = `--as=system:serviceaccount:${NAMESPACE}:pinnace`;
+  const lease = "--field-selector=metadata.name=istio-status-leader";
+  await until("the account may look for istiod's Lease", async () => {
+    await kube.kubectl(["get", "leases", "--all-namespaces", lease, account]);
+    return true;
+  });
   await using _pod = await Pod.start(kube, NAMESPACE, "pinnace");
   assertMatch(await until("it invites", () => succeeds(...invite)), /to rx.example.org:443,/);
 

@@ -119,12 +119,8 @@ TrafficExtension: istio/extensions/v1alpha1/trafficextensions
   resources: [{{ last $parts }}]
   verbs: [list, watch, create, patch, delete]
 {{- end }}
-{{- /* This Lease of istiod shows ambient mode while no istiod leads. */}}
 {{- if not .Values.namespaces }}
-- apiGroups: [coordination.k8s.io]
-  resources: [leases]
-  resourceNames: [istio-status-leader]
-  verbs: [list]
+{{ include "receiver.istioLeaseRules" . }}
 {{- end }}
 {{- if .Values.readServices }}
 - apiGroups: [""]
@@ -140,6 +136,14 @@ TrafficExtension: istio/extensions/v1alpha1/trafficextensions
   verbs: [list]
 {{- end }}
 {{- end }}
+{{- end }}
+
+{{/* This Lease of istiod shows ambient mode while no istiod leads. It can be in any namespace. */}}
+{{- define "receiver.istioLeaseRules" -}}
+- apiGroups: [coordination.k8s.io]
+  resources: [leases]
+  resourceNames: [istio-status-leader]
+  verbs: [list]
 {{- end }}
 
 {{/* The RBAC rules for the release namespace. `pinnace invite` creates the Secret. */}}
@@ -198,6 +202,12 @@ metadata:
 {{- range .root.Values.namespaces | default (list "") }}
 {{- $writer := dict "name" (printf "%s:%s" $namespace $.account) "namespace" . "rules" $.rules }}
 {{- include "receiver.role" (merge $writer $shared) }}
+{{- end }}
+{{- $isReceiver := eq .account (include "receiver.name" .root) }}
+{{- if and $isReceiver .root.Values.namespaces .root.Values.readIstioLease }}
+{{- $name := printf "%s:%s:istio-lease" $namespace .account }}
+{{- $reader := dict "name" $name "rules" (include "receiver.istioLeaseRules" .root) }}
+{{- include "receiver.role" (merge $reader $shared) }}
 {{- end }}
 {{- end }}
 

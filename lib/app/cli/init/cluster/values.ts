@@ -25,6 +25,7 @@ service:
   # The AWS Load Balancer Controller gives the Service a public address only with this annotation.
   # annotations: { service.beta.kubernetes.io/aws-load-balancer-scheme: internet-facing }
 namespaces: ${JSON.stringify(namespaces)} # for the sites' services
+readIstioLease: true # a ClusterRole to list one Lease, which shows whether the mesh has ambient mode
 tunnel:
   enabled: false # true carries traffic to sites behind NAT
 enrol: { enabled: true }
