@@ -41,7 +41,7 @@ const QUICK_JVM = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"];
 /** Run it only through `nacos.ts`, which keeps it off the network. */
 export const NACOS: InstalledPeer = {
   binary: "nacos",
-  what: "Nacos 3.3.1, a third party's build",
+  what: "Nacos 3.1.0, a third party's build (152 MB of libraries)",
   folder: "peers/nacos",
   ...MAVEN,
   // Two jars contain Hessian's classes, and Nacos needs those of the newer one.

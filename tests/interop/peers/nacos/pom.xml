@@ -13,7 +13,7 @@
       <!-- A third party's build, for tests only. Alibaba publishes no server artifact. -->
       <groupId>io.github.pig-mesh.nacos</groupId>
       <artifactId>nacos-server</artifactId>
-      <version>3.3.1</version>
+      <version>3.1.0-bugfix</version>
     </dependency>
   </dependencies>
   <build>
