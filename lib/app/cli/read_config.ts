@@ -1,7 +1,7 @@
 /** Loads a configuration once, for commands that do not run the daemon. */
 import { resolve, sep } from "node:path";
 import { registerKinds } from "../daemon/config/kinds.ts";
-import { ConfigReader, type WrittenSettings } from "../../core/config/load.ts";
+import { ConfigReader, type ReaderOptions, type WrittenSettings } from "../../core/config/load.ts";
 import { readSettings } from "../../core/config/read_settings.ts";
 import type { Settings } from "../../base/model/settings.ts";
 import type { LoadedManifest } from "../../core/config/services/manifests.ts";
@@ -41,18 +41,22 @@ export interface ReadConfig {
 /** One path or several, to read together. `-` is standard input. */
 export type ConfigPaths = string | readonly string[];
 
-/** Reads, validates and converts a configuration. It also warns of what `callers` would suffer. */
+/**
+ * Reads, validates and converts a configuration. It also warns of what `callers` would suffer. With
+ * `earlier`, it refuses what an edge would refuse that runs those files.
+ */
 export function readConfig(
   config: ConfigPaths,
   environment: Environment = processEnvironment,
   callers: readonly Caller[] = [],
+  earlier?: ReaderOptions["earlier"],
 ): ReadConfig {
   registerKinds();
   const inputs = new Map([config].flat().map((path) => [resolve(inputName(path)), path]));
   const piped = new Map(
     [...inputs].filter(([, path]) => isPipe(path)).map(([key, path]) => [key, readPipe(path)]),
   );
-  const options = { converter: istioConverter(callers), piped, environment };
+  const options = { converter: istioConverter(callers), piped, environment, earlier };
   const reader = new ConfigReader([...inputs.keys()], options);
   const result = reader.load({ full: true });
   const findings = reader.locate().toSorted(byPosition);

@@ -75,6 +75,7 @@ export function edgeStateOf(parts: ReportedParts): EdgeState {
   return {
     configProblems,
     findings: files.state?.findings,
+    summaries: parts.loadedFiles.summaries,
     loopbackAt: (sink) => intake.rules.loopbackAt(sink),
     checks: delivery.live.results,
     primaryKnowledge: (has) => delivery.live.primaryKnowledge(has),

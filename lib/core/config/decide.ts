@@ -26,7 +26,7 @@ import { includedFiles } from "./settings/include.ts";
 import { checkPeerReferences } from "./settings/peers.ts";
 import { checkPortClashes } from "./port_clashes.ts";
 import { type FileContent, isError, type SourceFile } from "./source_file.ts";
-import { checkTruncation, INCLUDE_GONE, mayDropKey } from "./truncation.ts";
+import { checkTruncation, type EarlierFiles, INCLUDE_GONE, mayDropKey } from "./truncation.ts";
 import type { WriteTracker } from "./watch/write_tracker.ts";
 
 export interface DecisionInput {
@@ -45,6 +45,8 @@ export interface DecisionInput {
   readonly goodInclude: readonly string[] | undefined;
   /** If undefined, no file waits for its writer, and none counts as renamed into place. */
   readonly writes: WriteTracker | undefined;
+  /** Set to judge the files as if they had been renamed into the place of these. */
+  readonly earlier?: EarlierFiles | undefined;
 }
 
 /** The content selected for each file, and the findings that explain any rejections. */
@@ -146,7 +148,7 @@ class Decider {
         this.#reverted.add(owner);
         return "again";
       }
-      settings = { ...settings, include: previous!.include, pull: previous!.pull };
+      if (previous) settings = { ...settings, include: previous.include, pull: previous.pull };
     }
     const included = layout.select(settings.include);
     const limit = settings.limits.file;
@@ -168,8 +170,9 @@ class Decider {
   }
 
   #lostInclude({ defaults }: Settings): boolean {
-    const { layout: { root }, files, previous } = this.#input;
+    const { layout: { root }, files, previous, earlier } = this.#input;
     const main = () => this.#main.map((file) => file.body(defaults).content);
+    if (earlier !== undefined) return earlier.includeSupplied && !mayDropKey(true, main()[0]);
     if (previous === undefined) return false;
     if (!includeSupplied(previous, files.others(root.folder, this.#main), main)) return false;
     const owner = this.#formerIncludeOwner();
@@ -181,7 +184,7 @@ class Decider {
   }
 
   #isWhole(file: SourceFile): boolean {
-    return this.#input.writes?.isWhole(file) ?? false;
+    return this.#input.writes?.isWhole(file) ?? this.#input.earlier !== undefined;
   }
 
   /**
@@ -258,8 +261,9 @@ class Decider {
     const { content, outline } = body;
     if (errors.size > 0 || content === undefined || outline === undefined) return undefined;
     const isWhole = this.#isWhole(file);
-    const { previous } = this.#input;
-    const refusal = checkTruncation({ file, content, outline, isWhole, declared, previous });
+    const { previous, earlier } = this.#input;
+    const save = { file, content, outline, isWhole, declared, previous };
+    const refusal = checkTruncation(save, earlier);
     if (refusal === undefined) return content;
     this.#addFinding(refusal);
     return undefined;

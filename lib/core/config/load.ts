@@ -3,6 +3,7 @@
  * the previous state, so that a broken file never removes anything.
  */
 import type { Finding } from "../../base/model/finding.ts";
+import type { FileSummary } from "../../base/model/fleet.ts";
 import { shortHostDomain } from "../../base/model/full_host.ts";
 import type { Settings } from "../../base/model/settings.ts";
 import { CauseFinder } from "./causes.ts";
@@ -21,6 +22,7 @@ import { type ConfigDigest, digestOf } from "./files/digest.ts";
 import { type Environment, processEnvironment } from "./settings/expand.ts";
 import { textDigestOf } from "./files/text_digest.ts";
 import type { Capture } from "./files/capture.ts";
+import { summariesOf } from "./file_summary.ts";
 import { FileSet } from "./files/file_set.ts";
 import type { Root } from "./files/files.ts";
 import { FileLayout } from "./files/layout.ts";
@@ -53,6 +55,7 @@ export interface ReaderOptions {
   readonly writes?: WriteTracker;
   /** The content of pipes, which the caller has read, by the path that stands for each. */
   readonly piped?: ReadContext["piped"];
+  readonly earlier?: DecisionInput["earlier"];
 }
 
 /** The settings of one file, as written. */
@@ -87,6 +90,7 @@ export class ConfigReader {
   readonly #sent = new SentState();
   readonly #causes = new CauseFinder();
   readonly #writes: WriteTracker | undefined;
+  readonly #earlier: DecisionInput["earlier"];
   /** The settings in effect, or those of the seed. */
   #settings: Settings | undefined;
   #goodInclude: readonly string[] | undefined;
@@ -114,6 +118,7 @@ export class ConfigReader {
     this.#converter = converter;
     this.#hostName = hostName;
     this.#writes = options.writes;
+    this.#earlier = options.earlier;
     this.#files = new FileSet(this.#context);
   }
 
@@ -227,6 +232,11 @@ export class ConfigReader {
     return textDigestOf(files.map(({ bytes }) => bytes).filter((bytes) => bytes !== undefined));
   }
 
+  /** Summarizes the content in effect. */
+  summaries(): FileSummary[] {
+    return summariesOf(this.#choices);
+  }
+
   /** The settings in effect as written, per file. */
   get written(): readonly WrittenSettings[] {
     return this.#choices.flatMap(({ file, content: { settings, unexpanded, servicesPath } }) =>
@@ -263,6 +273,7 @@ export class ConfigReader {
       previousKeys: this.#last?.decision.settingKeys ?? new Set(),
       goodInclude: this.#goodInclude,
       writes: this.#writes,
+      earlier: this.#earlier,
     };
   }
 

@@ -3,6 +3,7 @@
  * applied in part, so the two differ while it is invalid or conflicts with another file.
  */
 import { equalBytes } from "../../base/util/bytes.ts";
+import { isMapping } from "../../base/util/is_mapping.ts";
 import { includedFiles } from "./settings/include.ts";
 import type { Finding } from "../../base/model/finding.ts";
 import { isForeignObject } from "../../base/model/foreign_kinds.ts";
@@ -37,7 +38,7 @@ import {
   type ReadLimits,
 } from "./files/read_file.ts";
 import { configFileSchema, includedFileSchema, type SettingsInput } from "./settings/schema.ts";
-import { IncrementalParser } from "./yaml/service_list.ts";
+import { IncrementalParser, ListItem } from "./yaml/service_list.ts";
 import { withOwnRules } from "./services/own_rules.ts";
 import { loadService, readServices } from "./services/services.ts";
 import { checkSettings } from "./settings/settings.ts";
@@ -257,6 +258,17 @@ export class SourceFile implements ConfigFile {
     const checked = checkInput<SettingsInput>(configFileSchema, { include });
     if (!checked.ok) return { problem: checked.problems[0]! };
     return { patterns: includedFiles(checked.value.include ?? []).map(({ pattern }) => pattern) };
+  }
+
+  /** Returns whether the file lists a service or has an Istio object, valid or not. */
+  declaresItems(): boolean {
+    const parsed = this.#parse();
+    if ("problem" in parsed) return /^services:/m.test(new TextDecoder().decode(this.#bytes));
+    const { native, manifests } = parsed.documents;
+    // Other tools have a mapping of `services`, whose keys are the names.
+    const services = [native?.value["services"]].flat();
+    return services.some((one) => one instanceof ListItem || (isMapping(one) && "name" in one)) ||
+      manifests.some(({ value }) => !isForeignObject(value));
   }
 
   /** Validates the whole file, applying `defaults` to its services and objects. */

@@ -6,6 +6,7 @@ import type { Finding } from "../../base/model/finding.ts";
 import type { Settings } from "../../base/model/settings.ts";
 import { plural } from "../../base/util/text.ts";
 import { hashOf } from "./files/digest.ts";
+import type { ConfigFile } from "./files/files.ts";
 import { endsWithNewline, isPrefix } from "./files/read_file.ts";
 import { differingItems, type Item, itemsOf, keyOf, recordOf, resourceKeysOf } from "./items.ts";
 import { type Problem, problem } from "./problem.ts";
@@ -36,11 +37,54 @@ export interface Save {
   readonly previous: Settings | undefined;
 }
 
+/** How a file's last good content relates to its new content. */
+export interface EarlierFile {
+  /** The number of services that it had. */
+  readonly services: number;
+  readonly hadNewline: boolean;
+  /** Returns whether it started with these bytes, and went on with more than white space. */
+  startsWith(bytes: Uint8Array): boolean;
+  /** Returns whether one of its services is in no file any more. */
+  losesService(): boolean;
+  /** Returns whether one of its resources is in no file any more. */
+  losesResource(): boolean;
+  /** Returns whether its `include` had more entries. */
+  losesInclude(): boolean;
+  /** Returns the number of endpoints that a service had. */
+  endpointsOf(item: Item): number | undefined;
+}
+
+/** Stands in for the last good content in a process that has never loaded it. */
+export interface EarlierFiles {
+  /** Returns undefined for a new file. */
+  of(file: ConfigFile, content: FileContent): EarlierFile | undefined;
+  /** Whether `include` supplied anything that the main file lacks now. */
+  readonly includeSupplied: boolean;
+}
+
 /** Returns the reason not to use the save, or undefined if there is none. */
-export function checkTruncation(save: Save): Finding | undefined {
+export function checkTruncation(save: Save, standIn?: EarlierFiles): Finding | undefined {
   if (save.file.isEffective(save.content)) return undefined;
-  return checkServicesKey(save) ?? checkManifests(save) ?? checkNewline(save) ??
+  const earlier = standIn?.of(save.file, save.content) ?? lastGoodOf(save);
+  return checkServicesKey(save, earlier) ?? checkManifests(save) ?? checkNewline(save, earlier) ??
     checkBlankKey(save) ?? checkRefusedBefore(save);
+}
+
+/** The methods are lazy, because converting the content from the store would slow down the start. */
+function lastGoodOf(save: Save): EarlierFile {
+  const { file, declared } = save;
+  return {
+    services: file.effectiveCounts.services,
+    hadNewline: file.hadNewline,
+    startsWith: (bytes) => lacksEndOf(file.effectiveBytes, bytes),
+    losesService: () => file.effective!.services.some((one) => !declared().has(keyOf(one))),
+    losesResource: () => removesResource(save),
+    losesInclude: () => removesInclude(save),
+    endpointsOf: (item) => {
+      const before = itemsOf(file.effective).find((one) => keyOf(one) === keyOf(item));
+      return before && endpointCount(before);
+    },
+  };
 }
 
 /** Returns whether a file may drop `services` or `include` without an empty list in its place. */
@@ -48,11 +92,11 @@ export function mayDropKey(isWhole: boolean, content: FileContent | undefined): 
   return isWhole && content !== undefined && content.manifests.length > 0;
 }
 
-function checkServicesKey(save: Save): Finding | undefined {
-  const { file, content, outline, isWhole, declared } = save;
-  const { services } = file.effectiveCounts;
+function checkServicesKey(save: Save, earlier: EarlierFile): Finding | undefined {
+  const { file, content, outline, isWhole } = save;
+  const { services } = earlier;
   if (outline.hasServicesKey || services === 0 || mayDropKey(isWhole, content)) return undefined;
-  if (file.effective!.services.every((one) => declared().has(keyOf(one)))) return undefined;
+  if (!earlier.losesService()) return undefined;
   const message = `\`services\` is missing, but the file previously had ${
     plural(services, "service")
   }`;
@@ -70,19 +114,18 @@ function checkManifests({ file, outline, isWhole, declared }: Save): Finding | u
 }
 
 /** A rename is no proof of a whole file here: `rsync -P` and many scripts also rename a part. */
-function checkNewline(save: Save): Finding | undefined {
+function checkNewline(save: Save, earlier: EarlierFile): Finding | undefined {
   const { file, content } = save;
   const bytes = content.bytes!;
-  // This comes first, because converting the content from the store would slow down the start.
-  if (!file.hadNewline || endsWithNewline(bytes)) return undefined;
+  if (!earlier.hadNewline || endsWithNewline(bytes)) return undefined;
   const { newline } = TRUNCATION_REMEDIES;
-  if (lacksEndOf(file.effectiveBytes, bytes)) {
+  if (earlier.startsWith(bytes)) {
     return cutOff(file, "it ends partway through its previous content", newline);
   }
-  if (removesResource(save) || removesInclude(save)) {
+  if (earlier.losesResource() || earlier.losesInclude()) {
     return cutOff(file, "it lost a resource and its final newline", newline);
   }
-  if (shortensLastService(save)) {
+  if (shortensLastService(save, earlier)) {
     return cutOff(file, "it lost endpoints of its last service and its final newline", newline);
   }
   return undefined;
@@ -130,20 +173,18 @@ function removesInclude({ file, content, previous }: Save): boolean {
   return count < previous.include.length + previous.pull.length;
 }
 
-function includeCount({ settings }: FileContent): number {
+export function includeCount({ settings }: FileContent): number {
   return [settings?.include ?? []].flat().length;
 }
 
 /** Returns whether the file's last service, in either form, has fewer endpoints than before. */
-function shortensLastService({ file, content, outline }: Save): boolean {
+function shortensLastService({ content, outline }: Save, earlier: EarlierFile): boolean {
   const entries = content.manifests.map(({ value }) => value)
     .filter(({ kind }) => kind === "ServiceEntry");
   const service = content.services.at(-1);
   const entry = entries.at(-1);
   const last = outline.endsWithDocument ? service ?? entry : entry ?? service;
-  if (last === undefined) return false;
-  const before = itemsOf(file.effective).find((item) => keyOf(item) === keyOf(last));
-  return before !== undefined && endpointCount(last) < endpointCount(before);
+  return last !== undefined && endpointCount(last) < (earlier.endpointsOf(last) ?? 0);
 }
 
 function endpointCount(item: Item): number {

@@ -66,7 +66,7 @@ export async function showFiles(
   const sites = plural(fleet.waitingFor.length, "site");
   const lead = isReadable
     ? `error: the files of ${sites} are not confirmed after ${duration(timeout)}:`
-    : "error: a site's folder cannot be read, and waiting would not help:";
+    : "error: a site's folder has an error, and waiting would not help:";
   await err.write(linesToText([lead, ...lackLines(fleet.waitingFor, "  ")]));
   return EXIT.failure;
 }

@@ -5,12 +5,14 @@
 import { existsSync } from "node:fs";
 import { join, resolve, win32 } from "node:path";
 import { shorten } from "../../../base/model/describe.ts";
+import { listFirst } from "../../../base/util/text.ts";
 import { UNPARSED_LIMITS } from "../../../core/config/files/digest.ts";
 import { describeFileError, findRoot, listFolder } from "../../../core/config/files/files.ts";
 import { FileLayout } from "../../../core/config/files/layout.ts";
 import { nameIn } from "../../../core/config/files/paths.ts";
 import { readBounded } from "../../../core/config/files/read_file.ts";
 import { textDigestOf } from "../../../core/config/files/text_digest.ts";
+import { unloadedFiles } from "../../../core/config/files/unloaded.ts";
 import { isError, SourceFile } from "../../../core/config/source_file.ts";
 import type { ExpectedFiles } from "../../../sites/fleet/file_comparison.ts";
 import { istioConverter } from "../../daemon/config/converter.ts";
@@ -66,6 +68,10 @@ function readSite(folder: string): ExpectedFiles {
   const cause = absolutePathIn(include.patterns) ??
     layout.select(include.patterns).problems.find(isError)?.message;
   if (cause !== undefined) return { error: `${path}: cannot follow \`include\`: ${cause}` };
+  const unloaded = unloadedFiles(layout, include.patterns, context);
+  if (unloaded.length > 0) {
+    return { error: describeUnloaded(path, unloaded.map(({ name }) => name)) };
+  }
   const contents = [main.bytes!];
   for (const file of layout.included.files) {
     const { bytes, failure } = readBounded(file.path, UNPARSED_LIMITS);
@@ -73,6 +79,13 @@ function readSite(folder: string): ExpectedFiles {
     contents.push(bytes);
   }
   return { digest: textDigestOf(contents) };
+}
+
+function describeUnloaded(main: string, names: readonly string[]): string {
+  return `${main}: nothing loads ${
+    listFirst(names, 5)
+  }, so the site would not serve what is in it; ` +
+    `add ${JSON.stringify(names[0])} to \`include\`, or move the file out of the site's folder`;
 }
 
 function absolutePathIn(include: readonly string[]): string | undefined {

@@ -158,7 +158,7 @@ class FleetPreview {
     for (const [index, site] of sites.entries()) {
       const files = new SiteFiles(join(this.#options.files, site.name, MAIN_FILE));
       const { before } = served[index]!;
-      const pushes = await files.pushes(this.#options.sinks, before, site.report?.problems ?? []);
+      const pushes = await files.pushes(this.#options.sinks, before, site.report);
       if (pushes === undefined) this.#add(plainReport(site.name, files.problems));
       else loaded.push({ site, files, source: site.source, pushes });
     }

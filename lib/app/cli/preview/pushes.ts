@@ -38,17 +38,30 @@ export function pushesOf(
   served: readonly ShownObject[],
   reported: readonly SiteProblem[] = [],
 ): Promise<Uint8Array[]> {
-  const { settings } = files;
-  const views = new Assignments();
   const snapshot = withoutUnhealthy(withEdgeChoices(files, served), served, reported);
+  const view = viewsOf(snapshot);
+  const removed = missingIn(view(sinkFacts(sink.name)), served);
+  return pushesFor(ANY_RECEIVER, sink, { settings: files.settings, view }, removed);
+}
+
+/** Returns the served objects that the files no longer have. */
+export function lostBy(files: Snapshot, served: readonly ShownObject[]): ShownObject[] {
+  return missingIn(withEdgeChoices(files, served), served);
+}
+
+function viewsOf(snapshot: Snapshot): (peer: Parameters<Assignments["assign"]>[0]) => Snapshot {
+  const views = new Assignments();
   views.update({ snapshot, changedAt: 0 });
-  const view = (peer: Parameters<Assignments["assign"]>[0]): Snapshot =>
-    views.snapshotOf(views.assign(peer))!;
-  const { collections } = view(sinkFacts(sink.name));
-  const removed = served.filter((one) =>
+  return (peer) => views.snapshotOf(views.assign(peer))!;
+}
+
+function missingIn(
+  { collections, settings }: Snapshot,
+  served: readonly ShownObject[],
+): ShownObject[] {
+  return served.filter((one) =>
     collections.get(one.kind)?.get(one.name) === undefined && !mayBeRemote(one, settings)
   );
-  return pushesFor(ANY_RECEIVER, sink, { settings, view }, removed);
 }
 
 /** Whether a served object may come from a source that only the running edge reads. */

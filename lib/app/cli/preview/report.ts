@@ -35,11 +35,15 @@ const site = z.object({
       "although no known object would change.",
   ),
   problems: z.array(problem).describe("The reasons why the site fails."),
+  warnings: z.array(problem).describe("The warnings about its files. Each `code` is a rule's id."),
   services: z.array(z.object({
     name: z.string().optional().describe("Absent for the objects that belong to no service."),
     objects: z.array(objects),
   })).describe("The changes that would be served, with the addresses in the files."),
   unknown: z.array(z.string()).describe("What the preview cannot know."),
+  passesStrict: z.boolean().describe(
+    "False if the site fails, has a warning, or may send something that the preview has not seen.",
+  ),
 });
 
 export const previewSchema = z.object({
@@ -55,8 +59,10 @@ export type PreviewProblem = z.infer<typeof problem>;
 export interface FileFacts {
   /** The names of the entries, whether or not they would be served. */
   readonly entries: readonly string[];
-  /** Names what only the running edge knows. */
-  readonly unknown: readonly string[];
+  readonly warnings: readonly PreviewProblem[];
+  /** Names the reasons why the edge may send other services than those in the preview. */
+  readonly unknownInput: readonly string[];
+  readonly unknownHealth: readonly string[];
   /** Returns undefined for an object that the files lack. */
   positionOf(object: ObjectName, service: string | undefined): Position | undefined;
 }
@@ -66,9 +72,7 @@ const NO_BYTES = new Uint8Array();
 export function previewReport(sites: readonly PreviewedSite[], isStrict: boolean): PreviewReport {
   const rank = ({ result }: PreviewedSite): number => site.shape.result.options.indexOf(result);
   return {
-    ok: sites.every(({ result, unknown }) =>
-      result !== "fails" && !(isStrict && unknown.length > 0)
-    ),
+    ok: sites.every(({ result, passesStrict }) => isStrict ? passesStrict : result !== "fails"),
     sites: sites.toSorted((a, b) => rank(a) - rank(b) || (a.name < b.name ? -1 : 1)),
   };
 }
@@ -76,7 +80,8 @@ export function previewReport(sites: readonly PreviewedSite[], isStrict: boolean
 /** Returns the report of a site that was not previewed. Without a problem, it runs these files. */
 export function plainReport(name: string, problems: readonly PreviewProblem[] = []): PreviewedSite {
   const result = problems.length > 0 ? "fails" : "unchanged";
-  return { name, result, problems: [...problems], services: [], unknown: [] };
+  const nothing = { warnings: [], services: [], unknown: [] };
+  return { name, result, problems: [...problems], ...nothing, passesStrict: result !== "fails" };
 }
 
 export function siteReport(
@@ -117,7 +122,17 @@ export function siteReport(
   const turn = memberOf === undefined || services.length === 0
     ? []
     : [`whether this edge is the one that the receiver serves for the HA pair ${memberOf}`];
-  return { name, result, problems, services, unknown: [...files.unknown, ...untested, ...turn] };
+  const { warnings, unknownInput, unknownHealth } = files;
+  return {
+    name,
+    result,
+    problems,
+    warnings: [...warnings],
+    services,
+    unknown: [...unknownInput, ...unknownHealth, ...untested, ...turn],
+    // No edit could end the other unknowns, such as the admission policies under a read-only role.
+    passesStrict: problems.length + warnings.length + unknownInput.length === 0,
+  };
 }
 
 /** An object that waits for a listed one has that one's remedy. Any other keeps its own. */

@@ -2,7 +2,7 @@
 import { resolve } from "node:path";
 import type { ObjectName } from "../../../base/model/blocks.ts";
 import type { Finding, Position } from "../../../base/model/finding.ts";
-import type { SiteProblem } from "../../../base/model/fleet.ts";
+import type { SiteReport } from "../../../base/model/fleet.ts";
 import type { ShownObject } from "../../../base/model/preview.ts";
 import { processEnvironment } from "../../../core/config/settings/expand.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
@@ -15,17 +15,22 @@ import {
   shortPath,
   withShortPath,
 } from "../read_config.ts";
+import { contentFindings } from "../validate/content_findings.ts";
 import { filesOutside } from "./delivery.ts";
 import { pushesOf, receiverSinks } from "./pushes.ts";
+import { refusalsOf } from "./refusals.ts";
 import type { FileFacts, PreviewProblem } from "./report.ts";
 
 export class SiteFiles implements FileFacts {
   /** Empty if the files can be previewed. */
   readonly problems: PreviewProblem[];
+  readonly warnings: PreviewProblem[] = [];
   readonly #path: string;
   readonly #read: ReadConfig;
   readonly #snapshot: Snapshot | undefined;
   readonly #variables = new Set<string>();
+  /** The files that the edge may refuse, depending on what they were like before. */
+  #doubtful: readonly string[] = [];
 
   constructor(path: string) {
     this.#path = path;
@@ -35,33 +40,40 @@ export class SiteFiles implements FileFacts {
     });
     this.#snapshot = snapshotOf(this.#read);
     this.problems = this.#read.findings.filter(({ severity }) => severity === "error")
-      .map(withShortPath).map(problemOf);
+      .map((one) => problemOf(one));
     const { services, manifests, folder } = this.#read;
     const files = new Set([...services, ...manifests].map(({ file }) => file));
     this.problems.push(...filesOutside(path, folder, files));
   }
 
-  get unknown(): string[] {
+  get unknownInput(): string[] {
     const { pull = [], receive } = this.#snapshot?.settings ?? {};
     const variables = [...this.#variables].sort().join(", ");
     return [
       ...variables ? [`the site's values of the variables ${variables}`] : [],
       ...pull.length > 0 ? ["the services of its registries and pulled servers"] : [],
       ...receive ? ["the services that it receives itself, and so any removal"] : [],
-      ...hasHealthChecks(this.#read)
-        ? ["health: an endpoint counts as healthy unless the site has named it as unhealthy"]
-        : [],
+      ...this.#doubtful.map((file) => `whether the edge takes ${file} for a cut-off file`),
     ];
+  }
+
+  get unknownHealth(): string[] {
+    return hasHealthChecks(this.#read)
+      ? ["health: an endpoint counts as healthy unless the site has named it as unhealthy"]
+      : [];
   }
 
   /** Returns what the edge would send. Returns undefined with a problem. */
   async pushes(
     sinkNames: readonly string[],
     served: readonly ShownObject[],
-    reported: readonly SiteProblem[],
+    report: SiteReport | undefined,
   ): Promise<Uint8Array[] | undefined> {
     if (this.problems.length > 0) return undefined;
     const files = this.#snapshot!;
+    await this.#judgeEdit(files, served, report);
+    if (this.problems.length > 0) return undefined;
+    const reported = report?.problems;
     const sinks = receiverSinks(files.settings, sinkNames);
     const all = await Promise.all(sinks.map((sink) => pushesOf(files, sink, served, reported)));
     const forms = new Set(all.map((pushes) => pushes.map((one) => one.toBase64()).join()));
@@ -84,6 +96,20 @@ export class SiteFiles implements FileFacts {
     );
   }
 
+  async #judgeEdit(
+    files: Snapshot,
+    served: readonly ShownObject[],
+    report: SiteReport | undefined,
+  ): Promise<void> {
+    const { certain, possible } = refusalsOf(this.#path, files, served, report?.files?.summaries);
+    this.problems.push(...certain.map((one) => problemOf(one)));
+    this.#doubtful = possible.map(({ position }) => shortPath(position!.file));
+    const { findings } = await contentFindings(this.#read);
+    for (const finding of this.#read.withFindings(findings)) {
+      if (finding.severity === "warning") this.warnings.push(problemOf(finding, finding.rule));
+    }
+  }
+
   positionOf({ kind, name }: ObjectName, service: string | undefined): Position | undefined {
     const { services, manifests, folder, pathOf, positionOf } = this.#read;
     const owner = manifests.find((one) => one.kind === kind && one.name === name) ??
@@ -98,6 +124,12 @@ export class SiteFiles implements FileFacts {
   }
 }
 
-function problemOf({ position, message, hint }: Finding): PreviewProblem {
-  return { code: "invalid", ...position, message, ...(hint !== undefined && { remedy: hint }) };
+function problemOf(finding: Finding, code = "invalid"): PreviewProblem {
+  const { position, subject, message, hint } = withShortPath(finding);
+  return {
+    code,
+    ...position,
+    message: subject === undefined ? message : `${subject}: ${message}`,
+    ...(hint !== undefined && { remedy: hint }),
+  };
 }

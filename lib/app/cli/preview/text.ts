@@ -46,9 +46,13 @@ export function previewMarkdown(report: PreviewReport): string {
   return `${parts.join("\n\n")}\n`;
 }
 
-function siteLines({ problems, services, unknown }: PreviewedSite, styled: Styler): string[] {
+function siteLines(site: PreviewedSite, styled: Styler): string[] {
+  const { problems, warnings, services, unknown } = site;
   return [
-    ...problems.flatMap((one) => problemLines(one, styled)),
+    ...problems.flatMap((one) => problemLines(one, (text) => styled(`! ${text}`, "bad"))),
+    ...warnings.flatMap((one) =>
+      problemLines(one, (text) => styled(`warning: ${text} [${one.code}]`, "warn"))
+    ),
     ...services.flatMap(({ name, objects }) => [
       name === undefined ? "other objects" : `service ${escapeControls(name)}`,
       ...objects.flatMap((one) => objectLines(one, styled, false)).map((line) => `  ${line}`),
@@ -59,12 +63,12 @@ function siteLines({ problems, services, unknown }: PreviewedSite, styled: Style
 
 function problemLines(
   { file, line, column, object, message, remedy }: PreviewProblem,
-  styled: Styler,
+  headline: (text: string) => string,
 ): string[] {
   const place = [file, line, column].filter(Boolean).join(":");
   const text = [place, object, message].filter(Boolean).join(": ");
   return [
-    styled(`! ${escapeControls(text)}`, "bad"),
+    headline(escapeControls(text)),
     ...remedy === undefined ? [] : [`    ${escapeControls(remedy)}`],
   ];
 }
@@ -74,5 +78,9 @@ function totalsOf({ ok, sites }: PreviewReport): string {
     sites.filter((one) => one.result === result).length;
   const totals = `${plural(sites.length, "site")}: ${count("fails")} failing, ` +
     `${count("changes") + count("unconfirmed")} to change, ${count("unchanged")} unchanged`;
-  return ok || count("fails") > 0 ? totals : `${totals}; --strict fails on what is not known`;
+  if (ok || count("fails") > 0) return totals;
+  const hasWarning = sites.some(({ warnings }) => warnings.length > 0);
+  return `${totals}; --strict fails on ${
+    hasWarning ? "warnings" : "what is not known of the services"
+  }`;
 }

@@ -6,8 +6,7 @@ import { resolve } from "node:path";
 import { EXIT } from "../exit.ts";
 import { processEnvironment } from "../../../core/config/settings/expand.ts";
 import { callersOf, type CheckedKind } from "./audiences.ts";
-import { meshFindings, meshRemarks } from "./mesh/findings.ts";
-import { clientFindings } from "./client_findings.ts";
+import { contentFindings } from "./content_findings.ts";
 import { fileFindings, healthCheckFindings } from "./file_findings.ts";
 import { type FindingsReport, findingsReport, type ReportedFinding } from "./findings_report.ts";
 import {
@@ -16,14 +15,11 @@ import {
   readConfig,
   withShortPath,
 } from "../read_config.ts";
-import { runningFindings } from "./running_findings.ts";
 import { rulesHint } from "./rule_docs.ts";
 import { inputName } from "../input/paths.ts";
 import { plural } from "../../../base/util/text.ts";
 import { escapeControls } from "../../../base/util/display.ts";
 import { print, safeJson } from "../output/terminal.ts";
-import { selectedWorkloadFindings } from "./selected_workloads.ts";
-import { tunnelFindings } from "./tunnel_findings.ts";
 
 export interface ValidateOptions {
   /** Each is checked as a configuration of its own. */
@@ -70,22 +66,17 @@ export async function validate(
 async function check(config: string, as: ValidateOptions["as"]): Promise<Checked> {
   const read = readConfig(config, processEnvironment, callersOf(as));
   const { result, written, folder } = read;
-  const clients = clientFindings(read, folder, as);
-  const ofMesh = meshFindings(read, as);
+  const content = await contentFindings(read, as);
   const findings = read.withFindings<ReportedFinding>([
     ...await fileFindings(written, folder),
     ...await healthCheckFindings(read),
-    ...await tunnelFindings(read),
-    ...selectedWorkloadFindings(read),
-    ...clients.findings,
-    ...ofMesh,
-    ...await runningFindings(read, ofMesh),
+    ...content.findings,
   ]).map(withShortPath);
   return {
     name: inputName(config),
     findings,
     report: findingsReport(findings, result.stats),
-    remarks: [...clients.remarks, ...meshRemarks(as)].map((line) => `${line}\n`).join("") +
+    remarks: content.remarks.map((line) => `${line}\n`).join("") +
       describeRemoteSources(read),
   };
 }

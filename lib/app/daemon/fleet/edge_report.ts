@@ -18,6 +18,7 @@ import { type Alert, type AlertKind, ALERTS } from "../../../base/model/alerts.t
 import { Blocks, isFault, isUnconfirmed } from "../../../base/model/blocks.ts";
 import type { Finding } from "../../../base/model/finding.ts";
 import {
+  type FileSummary,
   type ReportAudience,
   type SiteProblem,
   type SiteReport,
@@ -42,6 +43,7 @@ export interface EdgeState {
   readonly configProblems: ConfigProblems;
   /** The findings of the last load. */
   readonly findings: readonly Finding[] | undefined;
+  readonly summaries?: readonly FileSummary[] | undefined;
   /** Returns the objects whose loopback endpoints a sink gets without a tunnel. */
   readonly loopbackAt?: (sink: string) => readonly string[];
   readonly checks: Pick<CheckResults, "ailing" | "endpoints" | "backends"> | undefined;
@@ -135,6 +137,7 @@ export function buildReport(state: EdgeState, audience: ReportAudience): SiteRep
   if (certificate?.unsaved) problems.push(UNSAVED_RENEWAL);
   const certificateExpires = certificate && expiryToReport(certificate, state.now);
   const primaries = state.primaryKnowledge?.(audience.has);
+  const summaries = audience.isFiltered ? undefined : state.summaries;
   return boundReport({
     version: VERSION,
     services: audience.services,
@@ -154,7 +157,7 @@ export function buildReport(state: EdgeState, audience: ReportAudience): SiteRep
     problems,
     omitted,
     health,
-    ...(audience.files && { files: audience.files }),
+    ...(audience.files && { files: { ...audience.files, ...(summaries && { summaries }) } }),
     ...(primaries && { primaries }),
   });
 }

@@ -1,4 +1,5 @@
 /** Tracks which files an edge has loaded, for its reports. */
+import type { FileSummary } from "../../../base/model/fleet.ts";
 import type { DigestResult, LoadResult } from "../../../core/config/worker/messages.ts";
 
 /** Each load gives a new object. `digest` is set once the result of the files is published. */
@@ -10,12 +11,13 @@ export interface LoadedFilesOptions {
   /** Resolves once every load so far is published or held. */
   readonly flushed: () => Promise<void>;
   /** Must not reject. */
-  readonly digest: () => Promise<Pick<DigestResult, "load" | "text"> | undefined>;
+  readonly digest: () => Promise<Pick<DigestResult, "load" | "text" | "summaries"> | undefined>;
 }
 
 export class LoadedFiles {
   readonly #options: LoadedFilesOptions;
   #state: LoadedState = { obstacle: "loading" };
+  #summaries: readonly FileSummary[] | undefined;
 
   constructor(options: LoadedFilesOptions) {
     this.#options = options;
@@ -23,6 +25,11 @@ export class LoadedFiles {
 
   get state(): LoadedState {
     return this.#state;
+  }
+
+  /** Describes the last load that had a digest. The edge compares the next edit with that one. */
+  get summaries(): readonly FileSummary[] | undefined {
+    return this.#summaries;
   }
 
   /** Call it after the publisher has taken a load. */
@@ -38,6 +45,8 @@ export class LoadedFiles {
     await this.#options.flushed();
     if (this.#state !== loading) return;
     const hashed = await this.#options.digest();
-    if (this.#state === loading && hashed?.load === load) this.#state = { digest: hashed.text };
+    if (this.#state !== loading || hashed?.load !== load) return;
+    this.#state = { digest: hashed.text };
+    this.#summaries = hashed.summaries;
   }
 }

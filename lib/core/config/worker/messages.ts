@@ -3,6 +3,7 @@ import type { WorkerFailure } from "../../../base/util/worker_client.ts";
 import type { Cause } from "../../../base/model/cause.ts";
 import type { CollectionChange } from "../../../base/model/change.ts";
 import type { Finding } from "../../../base/model/finding.ts";
+import type { FileSummary } from "../../../base/model/fleet.ts";
 import type { Settings } from "../../../base/model/settings.ts";
 import type { KnownFiles } from "../files/capture.ts";
 import type { ConfigDigest } from "../files/digest.ts";
@@ -85,6 +86,7 @@ export interface DigestResult {
   readonly digest: ConfigDigest;
   /** The digest that an edge reports. See `textDigestOf`. */
   readonly text: string;
+  readonly summaries: readonly FileSummary[];
   readonly variables: UsedVariables | undefined;
 }
 

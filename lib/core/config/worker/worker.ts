@@ -79,6 +79,7 @@ class LoadWorker {
           load: this.#latest,
           digest: reader!.digest(),
           text: reader!.textDigest(),
+          summaries: reader!.summaries(),
           variables: this.#variables.used(),
         });
     }

@@ -71,3 +71,23 @@ Deno.test("site folders: an include that cannot be followed is named", async () 
     assertMatch(expected.error, message);
   }
 });
+
+Deno.test("site folders: only an unloaded file with services or Istio objects is an error", async () => {
+  await using checkout = new Checkout();
+  checkout.write("fra/pinnace.yaml", 'include: ["services/", "!draft.yaml"]\n');
+  checkout.write("fra/services/draft.yaml", serviceFile("draft"));
+  const cases: [string, boolean][] = [
+    [serviceFile("a"), true],
+    ["services:\n  - { name: a\n", true],
+    ["{ apiVersion: networking.istio.io/v1, kind: Sidecar, metadata: { name: a } }", true],
+    ["services: []", false],
+    ["services: { web: { image: nginx } }", false],
+    ["{ apiVersion: v1, kind: Config, clusters: [] }", false],
+    ["not: [valid", false],
+  ];
+  for (const [text, isError] of cases) {
+    checkout.write("fra/services/deeper/a.yaml", text);
+    const { error = "" } = readSiteFolders(checkout.path).get("fra")!;
+    assertEquals(error.includes("nothing loads services/deeper/a.yaml,"), isError, text);
+  }
+});

@@ -121,6 +121,44 @@ for (const kind of RECEIVERS) {
       await says(1, /--strict fails/, "--strict");
     });
 
+    await step("--strict passes a good edit, and fails on a warning", async () => {
+      const checked = service("new", { healthCheck: { tcp: true } });
+      repository.propose("ams", { services: [service("orders"), checked] });
+      assertNotMatch(await says(0, /not known: health/, "--strict"), /warning/);
+      checkout.write("ams/more/.gitkeep", "");
+      repository.propose("ams", { include: ["more/"] });
+      await says(
+        0,
+        /^ {2}warning: \S+ams\/pinnace.yaml:\d+:\d+: more\/ matches no files \[config/m,
+      );
+      await says(1, /--strict fails on warnings/, "--strict");
+    });
+
+    await step("an edit fails if the edge would take it for a cut-off file", async () => {
+      const endWithoutNewline = () =>
+        checkout.write(
+          "ams/pinnace.yaml",
+          Deno.readTextFileSync(repository.fileOf("ams")).trimEnd(),
+        );
+      endWithoutNewline();
+      await says(0, /^ams: has not confirmed these files/, "--strict");
+      repository.propose("ams", { services: [service("mail", { timeout: "1s" })] });
+      endWithoutNewline();
+      await says(1, /ams\/pinnace.yaml: file looks truncated: .*\n.*add a newline/);
+      repository.propose("ams", { services: undefined });
+      await says(1, /`services` is missing, but the file previously had 2 services/);
+    });
+
+    await step("a file of services fails if nothing loads it", async () => {
+      checkout.write("ams/services/new.yaml", JSON.stringify({ services: [service("new")] }));
+      await says(1, /^ams: fails\n.*nothing loads services\/new.yaml.*`include`/);
+      const waited = await checkout.fleet("--wait");
+      assertEquals([waited.code, /nothing\s+loads/.test(waited.stderr)], [1, true]);
+      repository.propose("ams", { include: ["services/new.yaml"] });
+      await says(0, /\+ ServiceEntry shop\/new/, "--strict");
+      await Deno.remove(`${checkout.path}/ams/services`, { recursive: true });
+    });
+
     await step("secrets stay hidden, and text stays text", async () => {
       const annotations = { note: "```\n@team \x1b[2J", header: "Bearer s3cret" };
       repository.propose("ams", { services: [service("orders", { annotations })] });
