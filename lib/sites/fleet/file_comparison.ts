@@ -11,6 +11,8 @@ export interface FileComparison {
   readonly isConfirmed: boolean;
   /** Why a site with a folder is not confirmed. Sites with the same cause have the same text. */
   readonly lacks?: string;
+  /** Set if the site lacks nothing although it is not connected. */
+  readonly note?: string;
   /** The keys of the current files that take effect only when the edge restarts. */
   readonly needsRestart?: readonly RestartKey[];
 }
@@ -42,7 +44,7 @@ export function compareFiles(site: FleetSite, expected: ExpectedFiles | undefine
   if (expected === undefined) return { state: "no folder", isConfirmed: false };
   if ("error" in expected) return lacking("not known", expected.error);
   if (site.state === "revoked") return lacking("not known", "the site is revoked");
-  if (!site.isConnected) return lacking("not known", "the site is not connected");
+  if (!site.isConnected) return judgeOffline(site, expected.digest);
   const files = site.report?.files;
   if (files === undefined) return lacking("not known", "the site has not reported its files");
   if (files.digest === undefined) {
@@ -58,6 +60,17 @@ export function compareFiles(site: FleetSite, expected: ExpectedFiles | undefine
     ...standby ?? active,
     ...(keys.length > 0 && { needsRestart: [...new Set(keys)] }),
   };
+}
+
+/** The receiver goes on serving what an absent site last sent, so an unchanged folder is in effect. */
+function judgeOffline(site: FleetSite, digest: string): FileComparison {
+  const files = site.report?.files;
+  if (files?.digest !== digest || !judgeCurrent(site, files).isConfirmed) {
+    return lacking("not known", "the site is not connected, and has not confirmed these files");
+  }
+  const note = "the site is not connected, but had confirmed these files before it left";
+  const standby = site.standby && standbyLack(site, digest);
+  return standby ?? { state: "not known", isConfirmed: false, note };
 }
 
 /** A standby pushes nothing, so it need only have loaded the files, and be ready to push them. */

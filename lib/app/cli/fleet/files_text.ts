@@ -71,6 +71,13 @@ export function restartLines(sites: ComparedFleet["sites"]): string[] {
   return ["warning: some settings are loaded, but not in effect:", ...lackLines(waiting, "  ")];
 }
 
+export function noteLines(sites: ComparedFleet["sites"]): string[] {
+  const noted = sites.flatMap(({ name, files: { note } }) => note ? [{ name, lacks: note }] : []);
+  return noted.length === 0
+    ? []
+    : ["note: some sites are not waited for:", ...lackLines(noted, "  ")];
+}
+
 export function progressLine(waitingFor: readonly Lack[]): string {
   const { lacks } = waitingFor[0]!;
   const names = waitingFor.filter((one) => one.lacks === lacks).map(({ name }) => name);

@@ -15,7 +15,7 @@ import { EXIT } from "../exit.ts";
 import { safeJson, type Screen, standardScreens } from "../output/terminal.ts";
 import { TIMEOUT } from "../status/flags.ts";
 import { type ComparedFleet, folderOfSite, waitForFiles } from "./files.ts";
-import { filesLines, lackLines, progressLine, restartLines } from "./files_text.ts";
+import { filesLines, lackLines, noteLines, progressLine, restartLines } from "./files_text.ts";
 import { readSiteFolders, type SiteFolders } from "./site_folders.ts";
 import type { FleetSource } from "./source.ts";
 import { layoutOf } from "./text.ts";
@@ -60,8 +60,8 @@ export async function showFiles(
     await err.write(linesToText([`warning: sites may be missing: ${fleet.incomplete}`]));
   }
   await out.write(`${resultLines(fleet, name, flags, out).join("\n")}\n`);
-  const restarts = restartLines(fleet.sites);
-  if (restarts.length > 0) await err.write(linesToText(restarts));
+  const remarks = [...noteLines(fleet.sites), ...restartLines(fleet.sites)];
+  if (remarks.length > 0) await err.write(linesToText(remarks));
   if (!flags.wait || fleet.synced) return EXIT.ok;
   const sites = plural(fleet.waitingFor.length, "site");
   const lead = isReadable

@@ -90,7 +90,7 @@ class FleetPreview {
       else if (site === undefined || site.state === "revoked") this.#notInvited(name, site);
       else if ("error" in expected) {
         this.#add(plainReport(name, [{ code: "invalid", message: expected.error }]));
-      } else if (this.#runsItsFolder(site)) this.#add(plainReport(name));
+      } else if (this.#runsItsFolder(site)) this.#unchanged(site);
       else changed.push(site);
     }
     const missed = withoutFolder.filter((site) => !this.#isReplaced(site));
@@ -171,7 +171,13 @@ class FleetPreview {
   }
 
   #runsItsFolder(site: FleetSite): boolean {
-    return compareFiles(site, this.#folders.get(site.name)).isConfirmed;
+    const { state, lacks } = compareFiles(site, this.#folders.get(site.name));
+    return state !== "no folder" && lacks === undefined;
+  }
+
+  #unchanged(site: FleetSite): void {
+    const { note } = compareFiles(site, this.#folders.get(site.name));
+    this.#add({ ...plainReport(site.name), ...(note && { note }) });
   }
 
   #notInvited(name: string, site: FleetSite | undefined): void {

@@ -34,6 +34,7 @@ const site = z.object({
     "`unchanged` if the site has confirmed exactly these files. `unconfirmed` if it has not, " +
       "although no known object would change.",
   ),
+  note: z.string().optional().describe("Set if an unchanged site is not connected."),
   problems: z.array(problem).describe("The reasons why the site fails."),
   warnings: z.array(problem).describe("The warnings about its files. Each `code` is a rule's id."),
   services: z.array(z.object({

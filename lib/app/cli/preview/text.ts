@@ -28,7 +28,7 @@ export function previewText(report: PreviewReport, colours: boolean): string {
 export function previewMarkdown(report: PreviewReport): string {
   const parts = [`**Pinnace preview:** ${totalsOf(report)}`];
   let room = MAX_COMMENT;
-  for (const site of report.sites.filter(({ result }) => result !== "unchanged")) {
+  for (const site of report.sites.filter(({ result, note }) => result !== "unchanged" || note)) {
     const all = [
       `${escapeControls(site.name)}: ${RESULTS[site.result]}`,
       ...siteLines(site, createStyler(false)).map((line) => `  ${line}`),
@@ -47,8 +47,9 @@ export function previewMarkdown(report: PreviewReport): string {
 }
 
 function siteLines(site: PreviewedSite, styled: Styler): string[] {
-  const { problems, warnings, services, unknown } = site;
+  const { problems, warnings, services, unknown, note } = site;
   return [
+    ...note === undefined ? [] : [styled(`note: ${note}`, "dim")],
     ...problems.flatMap((one) => problemLines(one, (text) => styled(`! ${text}`, "bad"))),
     ...warnings.flatMap((one) =>
       problemLines(one, (text) => styled(`warning: ${text} [${one.code}]`, "warn"))

@@ -75,6 +75,17 @@ export class Checkout implements AsyncDisposable {
     await this.lacks(name, state, reason);
   }
 
+  /** Waits until `--wait` passes with the note that a site is disconnected, or without it. */
+  async passes(name: string, as: "offline" | "connected"): Promise<void> {
+    await until(`${name} passes as ${as}`, async () => {
+      const { code, stdout, stderr } = await this.fleet(name, "--wait", "--timeout", "0", "-ojson");
+      assertEquals(code, 0, stderr);
+      assertEquals(JSON.parse(stdout).files.isConfirmed, as === "connected");
+      assertEquals(/^note: .*\n.* is not connected, but had/.test(stderr), as === "offline");
+      return true;
+    });
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#edges.disposeAsync();
     await Deno.remove(this.path, { recursive: true });

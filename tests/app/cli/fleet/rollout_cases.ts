@@ -55,7 +55,9 @@ async function commentAndRestart({ checkout, sink, namespace }: RolloutBench): P
   await checkout.confirmed("bcn");
 
   await edge.stop();
-  await checkout.loses("bcn", "not known", /not connected/);
+  await checkout.passes("bcn", "offline");
+  checkout.write("bcn/till.yaml", `# merged meanwhile\n${included}`);
+  await checkout.lacks("bcn", "not known", /not connected/);
   await edge.writeFile("till.yaml", `# edited by hand\n${included}`);
   await edge.start();
   await checkout.lacks("bcn", "differ", /other files/);
@@ -63,9 +65,9 @@ async function commentAndRestart({ checkout, sink, namespace }: RolloutBench): P
   checkout.write("bcn/till.yaml", `# edited by hand\n${included}`);
   await checkout.confirmed("bcn");
   await edge.stop();
-  await checkout.loses("bcn", "not known", /not connected/);
+  await checkout.passes("bcn", "offline");
   await edge.start();
-  await checkout.confirmed("bcn");
+  await checkout.passes("bcn", "connected");
 }
 
 async function refusedFile({ checkout, sink, namespace }: RolloutBench): Promise<void> {
@@ -96,8 +98,9 @@ async function settingForRestart({ checkout, sink, namespace }: RolloutBench): P
   assertEquals(JSON.parse(loaded.stdout).files, { ...files, needsRestart: ["limits"] });
 
   await edge.stop();
-  await checkout.loses("krk", "not known", /not connected/);
+  await checkout.passes("krk", "offline");
   await edge.start();
+  await checkout.passes("krk", "connected");
   const restarted = await wait();
   assertEquals(JSON.parse(restarted.stdout).files, files);
   assertNotMatch(restarted.stderr, /restart/);
@@ -113,6 +116,9 @@ async function blockedObject({ checkout, sink, namespace }: RolloutBench): Promi
   const { code, stderr } = await checkout.fleet("dub", "--wait", "--timeout", "1s");
   assertEquals(code, 1);
   assertMatch(stderr, /^error: .* 1 site .* after 1 ?s:\n {2}dub: the receiver blocks/m);
+  await edge.stop();
+  await checkout.lacks("dub", "not known", /not connected, and has not confirmed/);
+  await edge.start();
   await edge.write({ services });
   checkout.copy("dub", edge);
   await checkout.confirmed("dub");

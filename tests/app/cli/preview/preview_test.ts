@@ -168,6 +168,12 @@ for (const kind of RECEIVERS) {
       await says(0, /\n````text\nams: would change\n[^]*@team[^]*\n````\n$/, "-o", "markdown");
     });
 
+    await step("an offline site with the same folder is no change", async () => {
+      await repository.stopSite("lis");
+      await says(0, /^lis: no change\n {2}note: .*not connected[^]* 0 to change/m, "--strict");
+      await says(0, /^lis: no change\n {2}note: /m, "-o", "markdown");
+    });
+
     if (kind === "single") {
       await step("the credential cannot act, and a wrong request is refused", async () => {
         const { stderr } = await pinnace("sources", "forget", sourceOf("ams"), ...repository.flags);

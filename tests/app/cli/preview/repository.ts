@@ -55,6 +55,11 @@ export class Repository implements AsyncDisposable {
     this.#edges.set(name, { edge: await this.checkout.addSite(name, config), config });
   }
 
+  async stopSite(name: string): Promise<void> {
+    await this.#edges.get(name)!.edge.stop();
+    await this.checkout.passes(name, "offline");
+  }
+
   /** Stops a site's edge, and removes its folder. */
   async removeSite(name: string): Promise<void> {
     await this.#edges.get(name)!.edge.stop();
