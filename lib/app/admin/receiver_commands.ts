@@ -8,7 +8,8 @@ import type { BlockedItem } from "./blocked_schema.ts";
 import type { Status } from "./status_schema.ts";
 
 const GRANT = /(?<=`)pinnace grant \w[\w.-]* --[^`]*(?=`)/g;
-const HANDOVER = /(?<=`)kubectl (?:label|annotate) [^`]*(?=`)/g;
+/** The command that confirms a removal in a cluster ends its remedy, and has no backquotes. */
+const KUBECTL = /(?<=`)kubectl (?:label|annotate) [^`]*(?=`)|kubectl annotate [^`]*confirm=\w+$/g;
 const CONFIRM = /pinnace snapshots confirm \w+$/;
 
 /** Returns the quoted flags that find this receiver. Replicas are found through the kubeconfig. */
@@ -37,7 +38,7 @@ export function withReceiverFlags(site: FleetSite, flags: string, kubectlFlags =
   const problems = site.problems.map((one) => ({
     ...one,
     message: completeRemedy(one.message, flags),
-    remedy: one.remedy && completeRemedy(one.remedy, flags).replace(HANDOVER, complete),
+    remedy: one.remedy && completeRemedy(one.remedy, flags).replace(KUBECTL, complete),
     ...(one.addressCommands && { addressCommands: one.addressCommands.map(complete) }),
     ...(one.commands && { commands: one.commands.map(complete) }),
   }));

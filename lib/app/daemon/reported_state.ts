@@ -86,19 +86,24 @@ export function edgeStateOf(parts: ReportedParts): EdgeState {
     records: intake.publisher.newest?.services,
     outages: intake.sources.outages(),
     alerts: alertsOf(parts),
+    holds: holdsBeforeSinks(parts),
     certificates: clientCertificates.list(),
     now: Date.now(),
   };
 }
 
+/** Returns IDs. The hold of one sink does not concern the receiver of another. */
+function holdsBeforeSinks({ intake }: ReportedParts): string[] {
+  return [...intake.publisher.holds(), ...intake.sources.holds()].map(({ id }) => id);
+}
+
 export function fileProgressOf(parts: ReportedParts): FileProgress {
-  const { loadedFiles, settingsFollower, intake, delivery, cache } = parts;
+  const { loadedFiles, settingsFollower, delivery, cache } = parts;
   const newEndpoints = () => delivery.live.results?.waiting() ?? [];
   return {
     loaded: loadedFiles.state,
     needsRestart: settingsFollower.needsRestart,
-    // The hold of another sink does not concern this receiver.
-    isHeld: intake.publisher.holds().length + intake.sources.holds().length > 0,
+    isHeld: holdsBeforeSinks(parts).length > 0,
     isPinned: delivery.rollouts.rollout.isPinned,
     isWithheld: delivery.sessions.withholding.active,
     newest: cache.current?.snapshot,

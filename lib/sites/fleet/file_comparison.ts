@@ -23,7 +23,7 @@ const SEE_STATUS = "see `pinnace status` at the site";
 const OBSTACLES: Readonly<Record<FileObstacle, string>> = {
   errors: `the site refuses its files, which have an error; ${SEE_SITE}`,
   loading: "the site is loading its files",
-  held: `the site holds a removal until it is confirmed; ${SEE_STATUS}`,
+  held: `the site holds a removal until it is confirmed; ${SEE_SITE}`,
   pinned: "the site serves a pinned snapshot; to end that, run `pinnace snapshots unpin` there",
   receiverPinned:
     "the receiver serves a pinned snapshot; to end that, run `pinnace snapshots unpin` there",

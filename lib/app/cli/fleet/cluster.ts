@@ -68,6 +68,7 @@ function clusterSource(
     owned = new OwnedObjects(connection);
     return await readFleet(connection, namespace, leases, sharedHosts);
   };
+  const receiverFlags = flagsFor(flags.kubeconfig, connection, flags.receiverNamespace);
   return {
     receiver: { connection, namespace },
     read: async () => {
@@ -81,9 +82,10 @@ function clusterSource(
     },
     poll: () => readWith(() => Promise.resolve([])),
     isOutage: (error) => error instanceof OutageError,
+    receiverFlags: () => Promise.resolve(receiverFlags),
     detailsOf: async (site) => ({
       entries: await readSiteEntries(owned, site, leases),
-      receiverFlags: flagsFor(flags.kubeconfig, connection, flags.receiverNamespace),
+      receiverFlags,
       kubectlFlags: flagsFor(flags.kubeconfig, connection),
     }),
   };

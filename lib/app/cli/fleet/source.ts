@@ -12,6 +12,8 @@ export interface FleetSource {
   poll(): Promise<Fleet>;
   /** Whether a failure to read may end by itself, as when the receiver restarts. */
   isOutage(error: unknown): boolean;
+  /** Returns the quoted flags with which a command about sites finds this receiver. */
+  receiverFlags(): Promise<string>;
   detailsOf(site: FleetSite): Promise<SiteDetails>;
 }
 

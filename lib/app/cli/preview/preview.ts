@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { type Fleet, type FleetSite, ownerOfSite } from "../../../base/model/fleet.ts";
 import type { PreviewedSource, Previewer, SourcePreview } from "../../../base/model/preview.ts";
-import { shellWord } from "../../../base/util/shell.ts";
+import { plainCommand } from "../../../base/util/shell.ts";
 import { plural } from "../../../base/util/text.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { movedServiceOf } from "../../../base/model/cluster_move.ts";
@@ -45,7 +45,8 @@ export function previewFiles(
       if (fleet.incomplete !== undefined) {
         throw new SetupError("the receiver's list of sites is incomplete", fleet.incomplete);
       }
-      const sites = await new FleetPreview(options, folders, fleet, previewer).run();
+      const target = { fleet, previewer, flags: await source.receiverFlags() };
+      const sites = await new FleetPreview(options, folders, target).run();
       const report = previewReport(sites, options.strict);
       const texts = {
         text: () => previewText(report, out.colours),
@@ -63,19 +64,28 @@ interface LoadedSite extends PreviewedSource {
   readonly files: SiteFiles;
 }
 
+interface PreviewedReceiver {
+  readonly fleet: Fleet;
+  readonly previewer: Previewer;
+  /** The quoted flags with which another command finds it. */
+  readonly flags: string;
+}
+
 class FleetPreview {
   readonly #options: PreviewOptions;
   readonly #folders: SiteFolders;
   readonly #fleet: Fleet;
   readonly #previewer: Previewer;
+  readonly #receiverFlags: string;
   /** By the name of the site. */
   readonly #reports = new Map<string, PreviewedSite>();
 
-  constructor(options: PreviewOptions, folders: SiteFolders, fleet: Fleet, previewer: Previewer) {
+  constructor(options: PreviewOptions, folders: SiteFolders, receiver: PreviewedReceiver) {
     this.#options = options;
     this.#folders = folders;
-    this.#fleet = fleet;
-    this.#previewer = previewer;
+    this.#fleet = receiver.fleet;
+    this.#previewer = receiver.previewer;
+    this.#receiverFlags = receiver.flags;
   }
 
   async run(): Promise<PreviewedSite[]> {
@@ -187,7 +197,7 @@ class FleetPreview {
       message: site
         ? "the site is revoked"
         : `the site is not invited: ${explainMissingSite(this.#fleet, name)}`,
-      remedy: `run \`pinnace invite ${shellWord(name)} --namespace NAMESPACE\`, ` +
+      remedy: `run \`${this.#command("invite", name, "--namespace", "NAMESPACE")}\`, ` +
         "or rename or remove the folder",
     }]));
   }
@@ -197,12 +207,17 @@ class FleetPreview {
     const count = entries.length > 0
       ? plural(entries.length, "service")
       : plural(served.length, "object");
+    const revoke = this.#command("revoke", shortName(source), "--remove");
     this.#add(plainReport(name, [{
       code: "noFolder",
       message: `the site has no folder, but the receiver would go on serving its ${count}`,
-      remedy: `restore the folder, or first run \`pinnace revoke ${shellWord(shortName(source))} ` +
-        "--remove`; if another repository has the site, name this one's sites with --site",
+      remedy: `restore the folder, or first run \`${revoke}\` with an account that may write; ` +
+        "if another repository has the site, name this one's sites with --site",
     }]));
+  }
+
+  #command(...words: string[]): string {
+    return `${plainCommand(...words)} ${this.#receiverFlags}`.trimEnd();
   }
 
   /** A site fails if it does so with any edge of an HA pair. */

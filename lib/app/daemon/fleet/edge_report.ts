@@ -28,7 +28,11 @@ import { type ConfigProblems, errorsOf } from "./config_problems.ts";
 import { blockProblem } from "../../../sites/fleet/blocked.ts";
 import { loopbackProblem } from "../../../sites/fleet/loopback.ts";
 import { REMEDIES } from "../../../sites/fleet/remedies.ts";
-import { PRIMARY_REMEDIES, unencryptedSubject } from "../../../base/model/wire_phrases.ts";
+import {
+  holdRemedy,
+  PRIMARY_REMEDIES,
+  unencryptedSubject,
+} from "../../../base/model/wire_phrases.ts";
 import { classifyFailure } from "../../../sites/fleet/failure_class.ts";
 import { isIdleAt, reportServices, type ServiceEvidence } from "./service_report.ts";
 import { sinkUse } from "../client_certificates.ts";
@@ -52,6 +56,8 @@ export interface EdgeState {
   readonly records?: ServiceEvidence["records"];
   readonly outages: readonly Outage[];
   readonly alerts: readonly Alert[];
+  /** The IDs of the held removals that keep the files from every sink. */
+  readonly holds?: readonly string[];
   readonly certificates: readonly StatusCertificate[];
   /** The wall clock, in milliseconds since the epoch. */
   readonly now: number;
@@ -128,7 +134,11 @@ export function buildReport(state: EdgeState, audience: ReportAudience): SiteRep
   // Only these few name a cause, which can change with each check.
   add(ailing, (service) => healthProblem(service, checks!));
   add(empty, emptyProblem);
-  problems.push(...new Set(alerts.map(({ kind }) => kind)).values().map(alertProblem));
+  const { holds = [] } = state;
+  add(holds, (id) => ({ ...alertProblem("held"), remedy: holdRemedy(id) }));
+  const kinds = new Set(alerts.map(({ kind }) => kind));
+  if (holds.length > 0) kinds.delete("held");
+  problems.push(...kinds.values().map(alertProblem));
 
   // The receiver reports an expiry itself.
   if (certificate?.problem && state.now < (certificate.notAfter ?? Infinity)) {

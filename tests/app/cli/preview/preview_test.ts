@@ -77,6 +77,10 @@ for (const kind of RECEIVERS) {
         1,
         /^lis: fails\n.*its 22 services[^]*^lsi: fails\n.*not invited.*\n.*invite lsi --namespace /m,
       );
+      const flags = kind === "single"
+        ? "--config \\S+ --store"
+        : "--kubeconfig \\S+ --context test";
+      await says(1, new RegExp(`run \`pinnace revoke lis --remove ${flags} `));
       await says(0, /^ams: no change\n\n1 site:/, "--site", "ams");
       await says(2, /no site is named fra/, "--site", "fra");
       await Deno.remove(`${checkout.path}/lsi`, { recursive: true });
@@ -293,6 +297,38 @@ for (const kind of RECEIVERS) {
     repository.propose("ams", { services: [checked("127.0.0.1", "127.0.9.1", "127.0.9.3"), dead] });
     const { stdout } = await repository.check();
     assertEquals(stdout.match(/127\.0\.9\.\d/g), ["127.0.9.3"]);
+  });
+
+  fullTest(`check --files: fleet then has each command for a held removal (${kind})`, async () => {
+    await using repository = await Repository.open(kind);
+    await repository.addSite("lis", MANY);
+    assertEquals(await repository.merge(), []);
+    const edge = repository.edgeOf("lis");
+    await edge.write({ services: MANY.slice(0, 2) });
+    const printed = (command: RegExp) =>
+      until(`fleet prints ${command}`, async () => {
+        const { stdout } = await pinnace("fleet", "lis", ...repository.flags);
+        assertMatch(stdout, command);
+        return command.exec(stdout)![1];
+      }, { every: 300 });
+    const run = async (command: string, { running }: typeof edge) => {
+      const flags = command.includes("--config") ? [] : ["--config", running.config];
+      const result = await pinnace(...command.split(" "), ...flags, "--store", running.store);
+      assertEquals(result.code, 0, result.stderr);
+    };
+    await run(await printed(/first run `pinnace (snapshots confirm \w+)` on each machine/), edge);
+    if (kind === "single") {
+      await run(
+        await printed(/: pinnace (snapshots confirm \w+ --config .*)$/m),
+        repository.receiver,
+      );
+    } else {
+      const id = await printed(
+        /: kubectl annotate .*confirm=(\w+) --kubeconfig \S+ --context test$/m,
+      );
+      await run(`snapshots confirm ${id}`, repository.receiver);
+    }
+    await until("the removal has arrived", async () => (await repository.served()).size === 2);
   });
 
   fullTest(`check --files: each edge of an HA pair gets its turn (${kind})`, async () => {

@@ -55,6 +55,10 @@ export class Repository implements AsyncDisposable {
     this.#edges.set(name, { edge: await this.checkout.addSite(name, config), config });
   }
 
+  edgeOf(name: string): Instance {
+    return this.#edges.get(name)!.edge;
+  }
+
   async stopSite(name: string): Promise<void> {
     await this.#edges.get(name)!.edge.stop();
     await this.checkout.passes(name, "offline");
