@@ -3,7 +3,7 @@ import * as z from "zod";
 
 const obstacle = z.object({
   kind: z.string().describe(
-    "One of instance, config, held, withheld, pinned, wave, check, sink or peer. More may be added.",
+    "One of instance, config, ineffective, held, withheld, pinned, wave, check, sink or peer. More may be added.",
   ),
   subject: z.string().optional().describe("The source, wave, service, sink or peer."),
   message: z.string(),
@@ -22,7 +22,7 @@ export const syncSchema = z.object({
     subject: z.string().optional().describe("The affected resource."),
     message: z.string(),
   })).optional().describe(
-    "Run-time errors, conflicts and ignored `drain` keys: up to 20. They do not affect `synced`.",
+    "Run-time errors and conflicts: up to 20. They do not affect `synced`.",
   ),
   moreWarnings: z.int().optional().describe("Number of findings that `warnings` omits."),
   snapshot: z.string().optional().describe("ID of the published snapshot."),

@@ -2,6 +2,7 @@
 import type { Alert } from "../../base/model/alerts.ts";
 import type { Finding } from "../../base/model/finding.ts";
 import type { Fleet } from "../../base/model/fleet.ts";
+import { isIneffectiveEdit } from "../../base/model/ineffective_edit.ts";
 import { monotonicClock } from "../../base/util/clock.ts";
 import { primaryRouteFindings } from "../../core/plugin/primary_route_findings.ts";
 import { unencryptedFindings } from "../../core/plugin/unencrypted.ts";
@@ -11,6 +12,7 @@ import type { SnapshotCache } from "../../core/snapshot/cache.ts";
 import { servicesOf } from "../../core/snapshot/services.ts";
 import { withReceiverPin } from "../../sites/fleet/reported_files.ts";
 import { alteredAt, blocksOf } from "../admin/blocked.ts";
+import { drainIgnoredForHealth } from "../health/ignored_drain.ts";
 import type { AdminServiceSources } from "./admin_sources.ts";
 import type { Alerting } from "./alerting.ts";
 import type { ClientCertificates } from "./client_certificates.ts";
@@ -75,6 +77,8 @@ export function edgeStateOf(parts: ReportedParts): EdgeState {
   return {
     configProblems,
     findings: files.state?.findings,
+    ineffective: [...files.state?.findings ?? [], ...backendFindingsOf(parts)]
+      .filter(isIneffectiveEdit),
     summaries: parts.loadedFiles.summaries,
     loopbackAt: (sink) => intake.rules.loopbackAt(sink),
     checks: delivery.live.results,
@@ -185,11 +189,22 @@ export function adminSourcesOf(parts: ReportedParts): AdminServiceSources {
   };
 }
 
-function findingsOf({ options, intake, delivery, shared }: ReportedParts): Finding[] {
+/** Returns the findings that come from registries, pulled servers and health checks. */
+function backendFindingsOf({ cache, intake, delivery }: ReportedParts): Finding[] {
+  const newest = cache.current?.snapshot;
+  const served = newest && delivery.overlay.find(newest.id);
+  const drains = (delivery.live.results?.ailing() ?? []).flatMap(({ name }) =>
+    drainIgnoredForHealth(newest?.services.get(name), served?.services.get(name)) ?? []
+  );
+  return [...intake.sources.findings(), ...drains];
+}
+
+function findingsOf(parts: ReportedParts): Finding[] {
+  const { options, intake, delivery, shared } = parts;
   const consumers = delivery.consumers();
   return [
     ...intake.merge.findings(),
-    ...intake.sources.findings(),
+    ...backendFindingsOf(parts),
     ...intake.ranges.findings(),
     ...intake.rules.findings(),
     ...delivery.sinks.findings(),

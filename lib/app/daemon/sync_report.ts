@@ -3,16 +3,14 @@ import { describeVerdict, standsBy } from "../../base/model/standby.ts";
 import { serviceOf } from "../../base/model/cluster_move.ts";
 import type { EndpointHealth } from "../admin/checks_schema.ts";
 import type { Sync, SyncObstacle } from "../admin/sync_schema.ts";
-import { drainedIn, hasDrain } from "../admin/drained.ts";
-import { INEFFECTIVE_EDIT_RULES } from "../admin/shown_findings.ts";
 import { awaitsIstiod, type Blocks, stagedCause } from "../../base/model/blocks.ts";
-import { type Finding, formatFinding } from "../../base/model/finding.ts";
-import { DRAIN_RULE } from "../../core/convert/drain.ts";
+import { formatFinding } from "../../base/model/finding.ts";
+import { isIneffectiveEdit } from "../../base/model/ineffective_edit.ts";
 import { formatHostPort } from "../../base/util/host_port.ts";
 import type { Suggest } from "../../base/util/shell.ts";
 import { lagPrefix, waveSubject } from "../../base/model/wire_phrases.ts";
 import { truncate, withoutPrefix } from "../../base/util/text.ts";
-import { findStaleMount } from "../../core/config/files/file_mounts.ts";
+import { FILE_MOUNT_RULE, findStaleMount } from "../../core/config/files/file_mounts.ts";
 import type { SinkStatus } from "../../core/plugin/sink.ts";
 import { CONTESTED_NAME_RULE } from "../../sources/merge/conflict_findings.ts";
 import { type Member, shortfallOf } from "../../core/rollout/member.ts";
@@ -45,6 +43,7 @@ export async function reportSync(sources: AdminServiceSources, commands: Command
   const snapshot = cache.current?.snapshot;
   const all = [
     ...configObstacles(disk, sources, commands),
+    ...disk.kind === "loaded" ? ineffectiveObstacles(sources) : [],
     ...snapshot === undefined ? [] : deliveryObstacles(snapshot, sources, commands),
   ];
   const byKind = Map.groupBy(all, ({ kind }) => kind);
@@ -67,13 +66,9 @@ export async function reportSync(sources: AdminServiceSources, commands: Command
 /** Lists the run-time errors, then the warnings that can also leave resources unserved. */
 function warningsOf(sources: AdminServiceSources): Pick<Sync, "warnings" | "moreWarnings"> {
   const { findings, publisher, reload } = sources;
-  const loaded = reload()?.findings.filter(({ rule }) => INEFFECTIVE_EDIT_RULES.includes(rule)) ??
-    [];
   const all = [...publisher().status().store.findings, ...findings()];
   const relevant = [
-    // These come first, because the operator may be about to stop a backend that gets traffic.
-    ...loaded,
-    ...drainsIgnoredForHealth(sources, loaded),
+    ...reload()?.findings.filter(({ rule }) => rule === FILE_MOUNT_RULE) ?? [],
     ...all.filter(({ severity }) => severity === "error"),
     ...all.filter(({ rule }) => rule === CONTESTED_NAME_RULE),
   ];
@@ -86,27 +81,19 @@ function warningsOf(sources: AdminServiceSources): Pick<Sync, "warnings" | "more
   return { warnings, ...(moreWarnings > 0 && { moreWarnings }) };
 }
 
-/** A `drain` that the files allow is still ignored while too few other backends pass their check. */
-function drainsIgnoredForHealth(
-  { checks, cache }: AdminServiceSources,
-  known: readonly Finding[],
-): Finding[] {
-  const results = checks();
-  const snapshot = cache.current?.snapshot;
-  if (results === undefined || snapshot === undefined) return [];
-  const isIgnored = (name: string): boolean => {
-    const record = snapshot.services.get(name);
-    return record !== undefined && hasDrain(record) &&
-      drainedIn(snapshot, name, results.endpoints(name)).length === 0 &&
-      !known.some(({ subject }) => subject === name);
-  };
-  return results.ailing().filter(({ name }) => isIgnored(name)).map(({ name }) => ({
-    severity: "warning",
-    rule: DRAIN_RULE.id,
-    subject: name,
-    message: "too few other endpoints are healthy, so the draining ones stay in service",
-    hint: "repair the others before you stop a draining one",
-  }));
+/** Only another edit ends a finding of the load, but a backend or a registry may end the others. */
+function ineffectiveObstacles({ reload, findings }: AdminServiceSources): SyncObstacle[] {
+  const loaded = reload()?.findings ?? [];
+  return [...loaded, ...findings()].filter(isIneffectiveEdit).map((finding) => {
+    const { rule, subject, message, hint } = finding;
+    const text = [[subject, message].filter(Boolean).join(": "), hint].filter(Boolean).join("; ");
+    return {
+      kind: "ineffective",
+      ...(subject !== undefined && { subject }),
+      message: `${truncate(text, MAX_PEER_TEXT)} [${rule}]`,
+      ...(loaded.includes(finding) && { isFileError: true }),
+    };
+  });
 }
 
 function* configObstacles(

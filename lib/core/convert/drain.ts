@@ -4,12 +4,13 @@
  */
 import type { Finding } from "../../base/model/finding.ts";
 import { hasLabels, honoursDrain } from "../../base/model/in_service.ts";
+import { DRAIN_IGNORED } from "../../base/model/ineffective_edit.ts";
 import type { Endpoint, Service } from "../../base/model/service.ts";
 import { formatNames } from "./rules/names.ts";
 import { type RuleInfo, toFinding } from "./rules/rule.ts";
 
 /** Draining endpoints stay in service because too few others would remain. */
-export const DRAIN_RULE: RuleInfo = { id: "pinnace/drain-ignored", severity: "warning" };
+export const DRAIN_RULE: RuleInfo = { id: DRAIN_IGNORED, severity: "warning" };
 
 /**
  * Returns the endpoints to serve to the mesh, and a warning if `drain` had to be ignored. Returns

@@ -1,5 +1,6 @@
 /** Compares the files that sites report with those that they should run. No I/O. */
 import type { FileObstacle, FleetSite, ReportedFiles, RestartKey } from "../../base/model/fleet.ts";
+import { reportsIneffectiveEdit } from "./remedies.ts";
 import { expectedStandby } from "./standby.ts";
 
 /** The digest of the files in a site's folder, or the reason why it cannot be computed. */
@@ -99,7 +100,10 @@ function judgeCurrent(site: FleetSite, files: ReportedFiles): FileComparison {
     kind === "blocked" && severity === "error"
   );
   if (isRefused) return lacking("current", OBSTACLES.blocked);
-  return { state: "current", isConfirmed: true };
+  const ineffective = site.problems.find(reportsIneffectiveEdit);
+  if (ineffective === undefined) return { state: "current", isConfirmed: true };
+  const { subject, message, remedy } = ineffective;
+  return lacking("current", `${subject ? `${subject}: ` : ""}${message}; ${remedy}`);
 }
 
 function lacking(state: FileComparison["state"], lacks: string): FileComparison {

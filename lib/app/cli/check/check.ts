@@ -5,6 +5,7 @@ import { forEachConcurrently } from "../../../base/util/semaphore.ts";
 import { listFirst } from "../../../base/util/text.ts";
 import { processEnvironment } from "../../../core/config/settings/expand.ts";
 import { expandAddress } from "../../../core/config/settings/expand_address.ts";
+import { isIneffectiveEdit } from "../../../base/model/ineffective_edit.ts";
 import { sinkFacts } from "../../../base/model/peer_rules.ts";
 import type { Settings, SinkSettings, SourceSettings } from "../../../base/model/settings.ts";
 import { resolveHost } from "../../../core/net/dial/dial_target.ts";
@@ -59,7 +60,8 @@ const MAX_PARALLEL = 16;
 /** Prints the report, and returns the exit code. */
 export async function check(options: CheckOptions, { out, err }: Screens): Promise<number> {
   const read = readConfig(options.config);
-  const errors = read.findings.filter(({ severity }) => severity === "error");
+  const errors = read.findings.filter((one) => one.severity === "error" || isIneffectiveEdit(one))
+    .map((one) => ({ ...one, severity: "error" as const }));
   const snapshot = snapshotOf(read);
   const entries = snapshot === undefined ? [] : select(entriesOf(snapshot.settings), options);
   if (typeof entries === "string") {

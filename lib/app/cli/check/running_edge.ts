@@ -28,6 +28,9 @@ interface Found {
 /** The kinds of obstacle that keep the files from every sink. */
 const HOLDING_BACK: readonly string[] = ["config", "held", "withheld", "pinned"];
 
+/** The kinds of obstacle that do not delay the files on their way to a sink. */
+const BESIDE_SINKS: readonly string[] = ["peer", "check", "ineffective"];
+
 const MAX_NAMED = 5;
 
 const sinksSchema = statusSchema.pick({ sinks: true });
@@ -49,7 +52,7 @@ export class RunningEdge {
   async answerOf(sink: string): Promise<SinkAnswer | undefined> {
     const { sync } = await this.#find() ?? {};
     if (sync?.files === undefined) return undefined;
-    const obstacles = sync.waitingFor.filter(({ kind }) => kind !== "peer" && kind !== "check");
+    const obstacles = sync.waitingFor.filter(({ kind }) => !BESIDE_SINKS.includes(kind));
     if (obstacles.some(({ kind }) => kind !== "sink")) return undefined;
     const own = obstacles.find(({ subject }) => subject === sink);
     // The list is cut off, so with many sinks this one may be missing from it.

@@ -8,6 +8,7 @@ import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { movedServiceOf } from "../../../base/model/cluster_move.ts";
 import { compareFiles } from "../../../sites/fleet/file_comparison.ts";
 import { shortName } from "../../../sites/fleet/fleet.ts";
+import { reportsIneffectiveEdit } from "../../../sites/fleet/remedies.ts";
 import { explainMissingSite, findSite } from "../../../sites/fleet/query.ts";
 import { ArgumentError, reportErrors, SetupError } from "../certs/setup_error.ts";
 import { EXIT } from "../exit.ts";
@@ -156,6 +157,7 @@ class FleetPreview {
         const report = siteReport(site, files, sources[index]!);
         const isUnharmed = report.result === "unconfirmed" && this.#runsItsFolder(site);
         if (!isUnharmed) this.#add(report);
+        if (report.result !== "fails") this.#addReportedIneffective(site);
       }
       return;
     }
@@ -188,6 +190,14 @@ class FleetPreview {
   #unchanged(site: FleetSite): void {
     const { note } = compareFiles(site, this.#folders.get(site.name));
     this.#add({ ...plainReport(site.name), ...(note && { note }) });
+  }
+
+  /** Only the edge reads its registries. What it reports holds as long as its folder is the same. */
+  #addReportedIneffective(site: FleetSite): void {
+    if (compareFiles(site, this.#folders.get(site.name)).state !== "current") return;
+    const problems = site.problems.filter(reportsIneffectiveEdit)
+      .map(({ message, remedy }) => ({ code: "ineffective", message, remedy }));
+    if (problems.length > 0) this.#add(plainReport(site.name, problems));
   }
 
   #notInvited(name: string, site: FleetSite | undefined): void {

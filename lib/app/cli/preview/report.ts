@@ -14,7 +14,7 @@ import { comparedOf, diffObjects, diffSchema } from "../diff/report.ts";
 
 const problem = z.object({
   code: z.string().describe(
-    "`invalid` files, `notInvited`, `noFolder`, `held`, or the code of a blocked object.",
+    "`invalid` files, `notInvited`, `noFolder`, `held`, `ineffective`, or the code of a blocked object.",
   ),
   file: z.string().optional(),
   line: z.int().optional(),
@@ -60,6 +60,8 @@ export type PreviewProblem = z.infer<typeof problem>;
 export interface FileFacts {
   /** The names of the entries, whether or not they would be served. */
   readonly entries: readonly string[];
+  /** The parts of the files that the edge would accept, but not serve. */
+  readonly ineffective: readonly PreviewProblem[];
   readonly warnings: readonly PreviewProblem[];
   /** Names the reasons why the edge may send other services than those in the preview. */
   readonly unknownInput: readonly string[];
@@ -118,6 +120,7 @@ export function siteReport(
         `\`pinnace fleet ${name}\` then says`,
     });
   }
+  problems.push(...files.ineffective);
   const services = changesByService(preview, nameOf);
   const result = problems.length > 0 ? "fails" : services.length > 0 ? "changes" : "unconfirmed";
   const turn = memberOf === undefined || services.length === 0

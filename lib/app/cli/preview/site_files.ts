@@ -3,6 +3,7 @@ import { resolve } from "node:path";
 import type { ObjectName } from "../../../base/model/blocks.ts";
 import type { Finding, Position } from "../../../base/model/finding.ts";
 import type { SiteReport } from "../../../base/model/fleet.ts";
+import { isIneffectiveEdit } from "../../../base/model/ineffective_edit.ts";
 import type { ShownObject } from "../../../base/model/preview.ts";
 import { processEnvironment } from "../../../core/config/settings/expand.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
@@ -20,10 +21,12 @@ import { filesOutside } from "./delivery.ts";
 import { pushesOf, receiverSinks } from "./pushes.ts";
 import { refusalsOf } from "./refusals.ts";
 import type { FileFacts, PreviewProblem } from "./report.ts";
+import { drainsIgnoredForHealth } from "./unhealthy.ts";
 
 export class SiteFiles implements FileFacts {
   /** Empty if the files can be previewed. */
   readonly problems: PreviewProblem[];
+  readonly ineffective: PreviewProblem[] = [];
   readonly warnings: PreviewProblem[] = [];
   readonly #path: string;
   readonly #read: ReadConfig;
@@ -105,8 +108,13 @@ export class SiteFiles implements FileFacts {
     this.problems.push(...certain.map((one) => problemOf(one)));
     this.#doubtful = possible.map(({ position }) => shortPath(position!.file));
     const { findings } = await contentFindings(this.#read);
-    for (const finding of this.#read.withFindings(findings)) {
-      if (finding.severity === "warning") this.warnings.push(problemOf(finding, finding.rule));
+    const drains = drainsIgnoredForHealth(files, served, report?.problems ?? []).map((one) => ({
+      ...one,
+      position: this.positionOf({ kind: SERVICE_ENTRY, name: one.subject! }, one.subject)!,
+    }));
+    for (const finding of [...this.#read.withFindings(findings), ...drains]) {
+      if (isIneffectiveEdit(finding)) this.ineffective.push(problemOf(finding, "ineffective"));
+      else if (finding.severity === "warning") this.warnings.push(problemOf(finding, finding.rule));
     }
   }
 

@@ -3,6 +3,7 @@
  * checks. This withdraws those that the edge has reported, with the edge's own code.
  */
 import { machinesName } from "../../../base/model/cluster_move.ts";
+import type { Finding } from "../../../base/model/finding.ts";
 import type { SiteProblem } from "../../../base/model/fleet.ts";
 import type { ShownObject } from "../../../base/model/preview.ts";
 import type { Resource } from "../../../base/model/resource.ts";
@@ -10,6 +11,7 @@ import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { makeSnapshot, type Snapshot } from "../../../core/snapshot/snapshot.ts";
 import { isPrimaryEntry } from "../../../core/safety/switch_weights.ts";
 import { mappings } from "../../../kubernetes/sink/live/spec_summary.ts";
+import { drainIgnoredForHealth } from "../../health/ignored_drain.ts";
 import { labelIfAllFailed, parseRecord, withdraw } from "../../health/withdraw.ts";
 
 export function withoutUnhealthy(
@@ -18,14 +20,8 @@ export function withoutUnhealthy(
   reported: readonly SiteProblem[],
 ): Snapshot {
   const entries = files.collections.get(SERVICE_ENTRY)!;
-  const edited = reported.flatMap(({ subject = "", unhealthy = [] }) => {
-    const record = files.services.get(subject);
-    if (record === undefined) return [];
-    const names = [subject, machinesName(subject)];
-    const live = served.filter(({ kind, name }) => kind === SERVICE_ENTRY && names.includes(name));
-    const failed = failuresOf(record, unhealthy, live);
-    if (failed.size === 0) return [];
-    const own = names.flatMap((name) => entries.get(name) ?? []);
+  const edited = failingIn(files, served, reported).flatMap(({ record, failed }) => {
+    const own = entryNames(record).flatMap((name) => entries.get(name) ?? []);
     return own.filter((entry) => !isPrimaryEntry(entry)).flatMap((entry) => {
       const { edit = { record, entry } } = withdraw(record, entry, failed);
       return (labelIfAllFailed(edit, record, failed) ?? edit).entry ?? [];
@@ -34,6 +30,36 @@ export function withoutUnhealthy(
   if (edited.length === 0) return files;
   const collections = new Map(files.collections).set(SERVICE_ENTRY, entries.patch(edited, []));
   return makeSnapshot({ ...files, collections });
+}
+
+/** Returns a finding for each `drain` that the edge would ignore because of those endpoints. */
+export function drainsIgnoredForHealth(
+  files: Snapshot,
+  served: readonly ShownObject[],
+  reported: readonly SiteProblem[],
+): Finding[] {
+  return failingIn(files, served, reported).flatMap(({ record, failed }) =>
+    drainIgnoredForHealth(record, withdraw(record, undefined, failed).edit?.record) ?? []
+  );
+}
+
+function failingIn(
+  files: Snapshot,
+  served: readonly ShownObject[],
+  reported: readonly SiteProblem[],
+): { readonly record: Resource; readonly failed: Map<number, number> }[] {
+  return reported.flatMap(({ subject = "", unhealthy = [] }) => {
+    const record = files.services.get(subject);
+    if (record === undefined) return [];
+    const names = entryNames(record);
+    const live = served.filter(({ kind, name }) => kind === SERVICE_ENTRY && names.includes(name));
+    const failed = failuresOf(record, unhealthy, live);
+    return failed.size === 0 ? [] : [{ record, failed }];
+  });
+}
+
+function entryNames({ name }: Resource): string[] {
+  return [name, machinesName(name)];
 }
 
 /**

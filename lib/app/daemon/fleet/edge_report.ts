@@ -23,6 +23,7 @@ import {
   type SiteProblem,
   type SiteReport,
 } from "../../../base/model/fleet.ts";
+import { DRAIN_IGNORED } from "../../../base/model/ineffective_edit.ts";
 import type { PrimaryKnowledge } from "../../../base/model/primary.ts";
 import { type ConfigProblems, errorsOf } from "./config_problems.ts";
 import { blockProblem } from "../../../sites/fleet/blocked.ts";
@@ -30,6 +31,7 @@ import { loopbackProblem } from "../../../sites/fleet/loopback.ts";
 import { REMEDIES } from "../../../sites/fleet/remedies.ts";
 import {
   holdRemedy,
+  INEFFECTIVE_REMEDIES,
   PRIMARY_REMEDIES,
   unencryptedSubject,
 } from "../../../base/model/wire_phrases.ts";
@@ -47,6 +49,8 @@ export interface EdgeState {
   readonly configProblems: ConfigProblems;
   /** The findings of the last load. */
   readonly findings: readonly Finding[] | undefined;
+  /** The findings that `isIneffectiveEdit` selects, of the load and at run time. */
+  readonly ineffective?: readonly Finding[];
   readonly summaries?: readonly FileSummary[] | undefined;
   /** Returns the objects whose loopback endpoints a sink gets without a tunnel. */
   readonly loopbackAt?: (sink: string) => readonly string[];
@@ -117,6 +121,7 @@ export function buildReport(state: EdgeState, audience: ReportAudience): SiteRep
     omitted += Math.max(0, items.length - MAX_PER_KIND);
   };
   add(errors, (finding) => configProblems.describe(finding, audience));
+  add(ineffectiveProblems(state.ineffective ?? [], audience), (problem) => problem);
   const literals = state.findings?.filter(({ rule }) => rule === "pinnace/literal-variable") ?? [];
   add(literals, (finding) => ({
     ...configProblems.describe(finding, audience),
@@ -169,6 +174,24 @@ export function buildReport(state: EdgeState, audience: ReportAudience): SiteRep
     health,
     ...(audience.files && { files: { ...audience.files, ...(summaries && { summaries }) } }),
     ...(primaries && { primaries }),
+  });
+}
+
+/** The subject of a registry's finding is the registry, so a filtered sink is not told the service. */
+function ineffectiveProblems(
+  findings: readonly Finding[],
+  audience: ReportAudience,
+): SiteProblem[] {
+  const problem = { kind: "alert", severity: "error" } as const;
+  return findings.flatMap(({ rule, subject, message }): SiteProblem[] => {
+    if (rule === DRAIN_IGNORED) {
+      const isSent = subject !== undefined && audience.has(subject);
+      return isSent ? [{ ...problem, subject, message, remedy: INEFFECTIVE_REMEDIES.drain }] : [];
+    }
+    const shown = audience.isFiltered
+      ? "a service of a registry is left without endpoints"
+      : message;
+    return [{ ...problem, message: shown, remedy: INEFFECTIVE_REMEDIES.emptied }];
   });
 }
 

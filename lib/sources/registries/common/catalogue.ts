@@ -171,7 +171,9 @@ export class Catalogue {
       () => this.entriesOf(slot).find(({ hosts }) => hosts[0] === hostIn(key))?.addresses,
     );
     this.findings.addresses.set(id, describeMissingChoice(hostIn(key), missingChoice));
-    this.findings.plaintext.set(id, describeExposed(exposed));
+    const isEmpty = entries.every(({ endpoints = [] }) => endpoints.length === 0);
+    this.findings.plaintext.set(id, isEmpty ? undefined : describeExposed(exposed));
+    this.findings.emptied.set(id, isEmpty ? describeExposed(exposed, true) : undefined);
     this.findings.doubts.set(id, doubt);
     this.findings.ports.set(id, describeSeparate(hostIn(key), separate));
     this.findings.instances.set(id, describeInstances(problems));

@@ -3,6 +3,7 @@ import { nearest } from "../../../base/util/nearest.ts";
 import { matchesPattern } from "../../../base/util/pattern.ts";
 import { listFirst, plural } from "../../../base/util/text.ts";
 import { quote } from "../../../core/convert/rules/names.ts";
+import { isIneffectiveEdit } from "../../../base/model/ineffective_edit.ts";
 import type { Settings, SourceSettings } from "../../../base/model/settings.ts";
 import {
   type CheckStep,
@@ -83,7 +84,9 @@ export function serviceSteps(
     summary,
     ...loopbackSteps(selected, config.tunnel !== false, settings),
     ...unmatchedSteps({ services: patterns }, names, "overrides"),
-    ...findings.map(({ message, hint }) => warning("services", message, hint!)),
+    ...findings.map((one) =>
+      (isIneffectiveEdit(one) ? failed : warning)("services", one.message, one.hint!)
+    ),
   ];
 }
 

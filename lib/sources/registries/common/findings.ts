@@ -3,6 +3,8 @@ import { duration } from "../../../base/util/display.ts";
 import { listFirst, plural, truncate } from "../../../base/util/text.ts";
 import { quote } from "../../../core/convert/rules/names.ts";
 import type { Finding } from "../../../base/model/finding.ts";
+import { EMPTIED } from "../../../base/model/ineffective_edit.ts";
+import { INEFFECTIVE_REMEDIES } from "../../../base/model/wire_phrases.ts";
 import type { MissingChoice } from "./addresses.ts";
 import { portHost } from "./entries.ts";
 
@@ -10,16 +12,20 @@ import { portHost } from "./entries.ts";
 const MAX_LISTED = 20;
 const MAX_REASON_LENGTH = 300;
 
+const PLAINTEXT_RULE = "pinnace/registry-plaintext";
+
 /** The findings of one rule, at most one per service. */
 export class FindingList {
   readonly #rule: string;
   readonly #hint: string;
+  readonly #variant: string | undefined;
   readonly #messages = new Map<string, string>();
   #version = 0;
 
-  constructor(rule: string, hint: string) {
+  constructor(rule: string, hint: string, variant?: string) {
     this.#rule = rule;
     this.#hint = hint;
+    this.#variant = variant;
   }
 
   /** Increases with each change. */
@@ -53,7 +59,8 @@ export class FindingList {
       .map(([id, message]) => `service ${quote(id)} ${message}`).toArray();
     const more = this.#messages.size - limit;
     if (more > 0) messages.push(`the same applies to ${plural(more, "more service")}`);
-    return messages.map((message) => warning(this.#rule, message, this.#hint));
+    const variant = this.#variant && { variant: this.#variant };
+    return messages.map((message) => ({ ...warning(this.#rule, message, this.#hint), ...variant }));
   }
 }
 
@@ -66,12 +73,9 @@ export class RegistryFindings {
     "pinnace/registry-instance",
     "correct the registration; `port` applies to instances that have none",
   );
-  readonly plaintext = new FindingList(
-    "pinnace/registry-plaintext",
-    "add a DestinationRule with `tls` for its host that applies to every caller; if something " +
-      "else encrypts, or the instances take plaintext there, write " +
-      "`overrides: { NAME: { tls: false } }` in the registry's entry",
-  );
+  readonly plaintext = new FindingList(PLAINTEXT_RULE, INEFFECTIVE_REMEDIES.emptied);
+  /** Takes the place of `plaintext` for a service that has no other endpoint. */
+  readonly emptied = new FindingList(PLAINTEXT_RULE, INEFFECTIVE_REMEDIES.emptied, EMPTIED);
   readonly addresses = new FindingList(
     "pinnace/registry-address",
     "if all callers have DNS capture, write `addresses: [auto]` in the registry's entry; otherwise " +
@@ -101,6 +105,7 @@ export class RegistryFindings {
     return [
       this.collisions,
       this.instances,
+      this.emptied,
       this.plaintext,
       this.addresses,
       this.limits,
@@ -128,10 +133,13 @@ export function describeInstances(problems: readonly string[]): string | undefin
   return `has ${plural(problems.length, "invalid instance")}: ${listFirst(problems.toSorted(), 3)}`;
 }
 
-export function describeExposed(places: readonly string[]): string | undefined {
+export function describeExposed(places: readonly string[], isEmptied = false): string | undefined {
   if (places.length === 0) return undefined;
-  return `is served without ${plural(places.length, "instance")}, because proxies would send ` +
-    `plaintext to a port for HTTPS: ${listFirst(places.toSorted(), 3)}`;
+  const effect = isEmptied
+    ? "is served without any endpoint"
+    : `is served without ${plural(places.length, "instance")}`;
+  return `${effect}, because proxies would send plaintext to a port for HTTPS: ` +
+    listFirst(places.toSorted(), 3);
 }
 
 export function describeMissingChoice(

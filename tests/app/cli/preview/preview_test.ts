@@ -299,6 +299,54 @@ for (const kind of RECEIVERS) {
     assertEquals(stdout.match(/127\.0\.9\.\d/g), ["127.0.9.3"]);
   });
 
+  fullTest(`check --files: an ignored drain fails it, and both waits (${kind})`, async () => {
+    await using repository = await Repository.open(kind);
+    using backend = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+    const healthCheck = { tcp: true, port: backend.addr.port, interval: "1s", unhealthyAfter: 1 };
+    const at = (address: string, version: string, drain = false) => ({
+      ...{ address, labels: { version } },
+      ...(drain && { drain }),
+    });
+    const subsets = { blue: { version: "blue" }, green: { version: "green" } };
+    const orders = (blue: number, drain: boolean) =>
+      service("orders", {
+        ...{ subsets, split: { blue, green: 100 - blue } },
+        endpoints: [at("127.0.9.1", "blue", drain), at("127.0.9.2", "green")],
+      });
+    // Only the first endpoint passes its check.
+    const stock = (drain: boolean) =>
+      service("stock", {
+        healthCheck,
+        endpoints: [at("127.0.0.1", "a", drain), at("127.0.9.3", "a")],
+      });
+    await repository.addSite("ams", [orders(50, false), stock(false)]);
+    await until("the site reports its dead backend", async () => {
+      const { stdout } = await repository.checkout.fleet("-o", "json");
+      return JSON.parse(stdout).sites[0]?.report?.counts.unhealthyEndpoints === 1;
+    }, { every: 300 });
+    const edge = repository.edgeOf("ams");
+    const { config, store } = edge.running;
+    const cases = [
+      [[orders(50, true), stock(false)], /shop\/orders: all endpoints of subset blue[^]*weight/],
+      [[orders(50, false), stock(true)], /shop\/stock: too few other endpoints are healthy/],
+      [[orders(0, true), stock(false)], undefined],
+    ] as const;
+    for (const [services, cause] of cases) {
+      repository.propose("ams", { services });
+      const { code, stdout } = await repository.check();
+      assertEquals(code, cause ? 1 : 0, stdout);
+      await edge.writeFile("pinnace.yaml", Deno.readTextFileSync(repository.fileOf("ams")));
+      if (cause === undefined) return void await repository.checkout.confirmed();
+      assertMatch(stdout, cause);
+      await repository.checkout.lacks("ams", "current", cause);
+      const flags = ["--timeout", "0", "--config", config, "--store", store];
+      const waited = await pinnace("status", "--wait", ...flags);
+      assertEquals(waited.code, 1);
+      assertMatch(waited.stderr, cause);
+      assertMatch((await pinnace("fleet", "ams", ...repository.flags)).stdout, cause);
+    }
+  });
+
   fullTest(`check --files: fleet then has each command for a held removal (${kind})`, async () => {
     await using repository = await Repository.open(kind);
     await repository.addSite("lis", MANY);

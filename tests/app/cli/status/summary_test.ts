@@ -123,12 +123,21 @@ fullTest("summary: a stopped backend counts unless its drain is in effect", asyn
 
   edge.write(config(endpoint(alive, true), endpoint(stopped, false)));
   await shows(edge, /shop\/orders +failing/, /so draining endpoints get traffic/);
-  assertMatch((await edge.wait()).stderr, /^warning: shop\/orders: .*drain-ignored/m);
+  const flags = ["--config", edge.config, "--store", edge.store];
+  const waited = await pinnace("status", "--wait", "--timeout", "0", ...flags);
+  assertEquals(waited.code, 1);
+  assertMatch(
+    waited.stderr,
+    /^ {2}shop\/orders: too few other endpoints are healthy.*drain-ignored/ms,
+  );
 
   edge.write(config(endpoint(alive, true)));
   await shows(edge, /1 needs attention/, /all endpoints are draining/);
   const { code, stderr } = await edge.wait();
-  assertEquals([code, occurrences(stderr, "drain-ignored")], [0, 1]);
+  assertEquals([code, occurrences(stderr, "drain-ignored")], [1, 1]);
+  assertMatch(stderr, /waiting would not help: shop\/orders: all endpoints are draining/);
+  const checked = await pinnace("check", edge.config);
+  assertEquals([checked.code, occurrences(checked.stderr, "drain-ignored")], [1, 1]);
 });
 
 Deno.test("summary: of many services, lists those with a problem and counts the rest", async () => {

@@ -1,5 +1,6 @@
 /** Tests that no instance on a port for HTTPS gets plain HTTP, and the keys for such services. */
 import { assertEquals, assertStringIncludes } from "@std/assert";
+import { isIneffectiveEdit } from "../../../../lib/base/model/ineffective_edit.ts";
 import { fullTest } from "../../../scale.ts";
 import { folder, pinnace } from "../../../app/cli/command.ts";
 import { findings, refusals } from "../../../app/cli/validate/providers.ts";
@@ -21,9 +22,12 @@ function rule(fields = ""): string {
 Deno.test("registry plaintext: only the instance on a port for HTTPS is left out", async () => {
   await using bridge = await Bridge.start([service("a", 1, on(2, 443), on(3, 8443))], HTTP);
   assertEquals(bridge.served, { a: [1] });
-  const [{ rule, message }] = await bridge.findings();
+  const [{ rule, message, variant }] = await bridge.findings();
+  assertEquals(isIneffectiveEdit({ rule, variant }), false);
   assertEquals(rule, "pinnace/registry-plaintext");
   assertStringIncludes(message, "127.0.0.2:443");
+  await bridge.update(service("a", on(2, 443)));
+  assertEquals((await bridge.findings()).map(isIneffectiveEdit), [true]);
   await bridge.update(service("a", 1));
   assertEquals(await bridge.rules(), []);
 });
@@ -77,7 +81,8 @@ fullTest("registry plaintext: a local rule must encrypt for every caller", async
 
   for (const [rules, isReported] of [[rule(), false], ["", true]]) {
     await using dir = await folder({ "p.yaml": `include: [${JSON.stringify(entry)}]\n${rules}` });
-    const { stdout } = await pinnace("check", `${dir.path}/p.yaml`);
+    const { code, stdout } = await pinnace("check", `${dir.path}/p.yaml`);
+    assertEquals(code, isReported ? 1 : 0, stdout);
     assertEquals(stdout.includes("plaintext to a port"), isReported, stdout);
   }
 });
