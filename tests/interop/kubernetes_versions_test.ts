@@ -269,6 +269,9 @@ async function recordedMachines(s, release) {
     routes.map(({ metadata, spec }) => [metadata.name, spec]),
     [["orders-pinnace-machines", recorded.at(-1)[0].spec]],
   );
+
+  await replica.stop();
+  for (const kind of kinds) await s.kube.request("DELETE", pathOf(RECORDED[kind], namespace));
 }
 
 /** One replica writes the endpoints that lead to the other's tunnel. */
@@ -293,6 +296,11 @@ scenarios[`sites, shared hosts and tunnel ports of ${TUNNEL_RELEASES.join(", ")}
   async (s) => {
     for (const release of TUNNEL_RELEASES) await recordedSites(s, release);
   };
+scenarios[`second machines and a move of ${STANDBY_RELEASES.join(", ")} stay as they are`] = async (
+  s,
+) => {
+  for (const release of STANDBY_RELEASES) await recordedMachines(s, release);
+};
 for (const release of CLUSTER_RELEASES) {
   scenarios[`objects and a Lease of ${release} are taken over without a write`] = (s) =>
     recordedObjects(s, release);
@@ -300,11 +308,6 @@ for (const release of CLUSTER_RELEASES) {
 for (const release of STAGING_RELEASES) {
   scenarios[`a copy that a Lease of ${release} offers takes over`] = (s) =>
     recordedCopy(s, release);
-}
-for (const release of STANDBY_RELEASES) {
-  scenarios[`second machines, a refused takeover and a move of ${release} stay as they are`] = (
-    s,
-  ) => recordedMachines(s, release);
 }
 for (const release of EDITION_RELEASES) {
   scenarios[`a policy that waits in a Lease of ${release} takes over`] = (s) =>
