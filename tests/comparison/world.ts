@@ -6,6 +6,7 @@ import { memoryCluster, Replica } from "./replica.ts";
 import { Simulation } from "./simulation.ts";
 import { Single } from "./single.ts";
 import { type IstioObject, SiteStream } from "./streams.ts";
+import { Unreplicated } from "./unreplicated.ts";
 
 export class World extends AsyncDisposableStack {
   readonly time = this.use(new Simulation());
@@ -13,17 +14,18 @@ export class World extends AsyncDisposableStack {
 
   /** `settings` are further keys of `receive`. */
   constructor(
-    kind: "single" | "replica",
+    kind: "single" | "replica" | "unreplicated",
     mode: Case["mode"] = "separate",
     settings: object = {},
     readonly cluster = memoryCluster(),
   ) {
     super();
     this.use(prepareThread());
+    const Writer = kind === "replica" ? Replica : Unreplicated;
     this.receiver = this.use(
       kind === "single"
         ? new Single(this.time, mode, settings)
-        : new Replica(this.time, mode, this.cluster, settings),
+        : new Writer(this.time, mode, this.cluster, settings),
     );
   }
 

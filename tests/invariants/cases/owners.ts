@@ -744,4 +744,12 @@ export const OWNER_CASES: Cases = {
       },
     ],
   ),
+  "a member with TLS leaves for another host, whose only endpoint the cluster denies": on(
+    [{ ...REPLICA, merges: true }],
+    [
+      { do: "edit", site: "b", name: "pos-b", hasTls: true },
+      { do: "edit", site: "a", split: "all", hasTls: true },
+      { do: "edit", site: "a", endpoints: { z2: "v3" }, hosts: ["till"] },
+    ],
+  ),
 };

@@ -649,4 +649,20 @@ export const STAGE_CASES: Cases = {
     { do: "edit", site: "c", hosts: ["cam"] },
     { do: "edit", site: "b", name: "till", endpoints: { "b6:9001": "v3" } },
   ]),
+  "an owner ends its split, and takes over the endpoint of a member": on(
+    [{ ...SINGLE, merges: true }],
+    [
+      {
+        do: "edit",
+        site: "a",
+        endpoints: { a2: "v2", "a1:9001": "v1" },
+        split: "all",
+        hasTls: true,
+        resolution: "DNS",
+      },
+      { do: "edit", site: "b", hasTls: true, resolution: "DNS" },
+      { do: "edit", site: "b", port: 8080 },
+      { do: "copy", site: "a", from: "b" },
+    ],
+  ),
 };

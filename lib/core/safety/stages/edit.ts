@@ -117,8 +117,12 @@ export function readEdit(group: RelatedObjects, surroundings: Surroundings): Edi
       labels[SOURCE_LABEL] ?? ownerOf?.(holder.resource.name);
     // A site that has no endpoint left has lost its tunnel or its rights, or is withdrawn.
     const sites = new Set(holder.spec.endpoints.map(siteOf));
+    // An endpoint that two sites have is listed under only one of them.
+    const placeOf = ({ address, ports }: WorkloadEntry) => `${address} ${canonicalJson(ports)}`;
+    const places = new Set(holder.spec.endpoints.map(placeOf));
     const isRetainable = (spec: WorkloadEntry) =>
-      sites.has(siteOf(spec)) && mayRetain({ kind: SERVICE_ENTRY, resource: entry.resource }, spec);
+      (sites.has(siteOf(spec)) || places.has(placeOf(spec))) &&
+      mayRetain({ kind: SERVICE_ENTRY, resource: entry.resource }, spec);
     return inlineOf(entry, holder, isRetainable);
   };
   const { staying = [], renamed = [] } = Object.groupBy(

@@ -340,6 +340,13 @@ export class SiteEntries {
     if (!current && this.#replacesSharedEntry(wanted) && isIncomplete(steps, obstacle)) {
       return awaitWorkloads(name, steps, obstacle);
     }
+    // A member that leaves for hosts of its own stays until the cluster takes one of its endpoints.
+    const isLeaving = current !== undefined && current.owner !== this.#label;
+    if (
+      isLeaving && obstacle && !served.workloads.some(({ name }) => generated.workloads.has(name))
+    ) {
+      return awaitWorkloads(name, steps, obstacle);
+    }
     if (this.#isShared(current)) {
       return { action, steps, problem: obstacle && notMerged(name, obstacle) };
     }
