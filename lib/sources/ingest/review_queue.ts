@@ -45,6 +45,8 @@ export class ReviewQueue<Source extends Reviewed> {
   readonly #due = new Set<Source>();
   /** The sources with an entry that may take over a host. */
   readonly #losers = new Set<Source>();
+  /** The due sources with a blocked change, for which a host or an address may have become free. */
+  readonly #rivals = new Set<Source>();
   #isScheduled = false;
 
   constructor(options: ReviewQueueOptions<Source>) {
@@ -66,6 +68,7 @@ export class ReviewQueue<Source extends Reviewed> {
     this.#losers.delete(source);
     this.judged(source, undefined);
     this.#due.delete(source);
+    this.#rivals.delete(source);
   }
 
   /** Schedules a review of these sources, and of the others that the changes so far concern. */
@@ -100,9 +103,11 @@ export class ReviewQueue<Source extends Reviewed> {
 
   /**
    * Reviews at once the sources with an object that the union would serve, but must not: a rule for
-   * the host of a refused entry, an entry that would take over without TLS, or a placeholder.
+   * the host of a refused entry, an entry that would take over without TLS, or a placeholder. So that
+   * a host has an entry at every moment, it also reviews those whose grants waited for a free host.
    */
   reviewWinners(): void {
+    this.#reviewRivals();
     this.#reviewTakeovers();
     for (const [source, inputs] of [...this.#waiting]) {
       if (inputs.hasDisplacedRule()) source.review();
@@ -117,6 +122,14 @@ export class ReviewQueue<Source extends Reviewed> {
         source.review();
       }
     }
+    if (this.#due.size > 0) this.schedule();
+  }
+
+  #reviewRivals(): void {
+    this.#collect();
+    const rivals = [...this.#rivals];
+    this.#rivals.clear();
+    for (const source of rivals) if (this.#due.delete(source)) source.review();
     if (this.#due.size > 0) this.schedule();
   }
 
@@ -145,7 +158,10 @@ export class ReviewQueue<Source extends Reviewed> {
     for (const [owner, changed] of keys) {
       // A source is no rival of its own.
       const rivals = this.#readers.of(changed).difference(new Set(servedAs(owner)));
-      for (const source of rivals) this.#due.add(source);
+      for (const source of rivals) {
+        this.#due.add(source);
+        if (source.hasVerdicts) this.#rivals.add(source);
+      }
     }
     for (const source of [...sources].flatMap(servedAs)) this.#due.add(source);
     for (const source of [...this.#changed].flatMap(servedAs)) {
