@@ -55,7 +55,7 @@ for (const kind of ["single", "replica"] as const) {
       },
     );
 
-    Deno.test(`${title}: an entry leaves with the grant for its rule, and returns with it`, async () => {
+    Deno.test(`${title}: an entry has no endpoints while its rule lacks the grant`, async () => {
       const granted = withKinds("ServiceEntry", "DestinationRule");
       await using world = new World(kind, mode, granted);
       const plaintext = await watchPlaintext(world);
@@ -70,7 +70,8 @@ for (const kind of ["single", "replica"] as const) {
       const site = await reconnect(withKinds("ServiceEntry"));
       assertEquals([await served(world), blocksOf(site), [...plaintext]], [[], WAITING, []]);
       assertEquals(await served(world, "plain.pay.test"), ["10.9.0.1"]);
-      assertEquals((await world.receiver.objects()).map(keyOf).includes(RULE), false);
+      const keys = (await world.receiver.objects()).map(keyOf);
+      assertEquals([keys.includes(ENTRY), keys.includes(RULE)], [true, false]);
 
       const again = await reconnect(granted);
       assertEquals([await served(world), blocksOf(again), [...plaintext]], [[ADDRESS], {}, []]);

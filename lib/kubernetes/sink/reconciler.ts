@@ -129,6 +129,11 @@ export class Reconciler<State extends DesiredState> {
     );
   }
 
+  /** See {@link StagedWork.failsCalls}. */
+  get failsCalls(): boolean {
+    return this.#stages.failsCalls;
+  }
+
   set(state: State): void {
     this.#state = state;
     this.wake();

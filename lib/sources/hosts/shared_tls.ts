@@ -6,11 +6,10 @@
 import type { BlockCause } from "../../base/model/blocks.ts";
 import { namespaceOf, type Resource } from "../../base/model/resource.ts";
 import { includesPort } from "../../base/model/rule_tls.ts";
-import { appliedToAnyCaller } from "../../core/convert/analysis/applied_rules.ts";
 import { coveringHosts } from "../../core/convert/analysis/visibility_index.ts";
 import { type References, referencesOfResource } from "../../core/safety/references.ts";
 import { RULE } from "../../core/safety/resolve/host_changes.ts";
-import { scoped } from "../../core/safety/rule_policies.ts";
+import { readRule, RuleSet } from "../../core/safety/tls/rule_set.ts";
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
 
 export interface SharedTls {
@@ -51,17 +50,11 @@ export function hasTlsFor(rules: readonly Resource[], host: string, port: number
 
 /** Returns the ports that the owner wants for a host, and that none of its rules would encrypt. */
 function plaintextPortsOf(host: string, { wantedFor }: SharedTls): number[] {
-  const rules = [...coveringHosts(host)].flatMap((pattern) =>
-    wantedFor(RULE, pattern)
-      .map((rule) => scoped(referencesOfResource(RULE, rule), rule.name, pattern))
-  );
-  return wantedFor(SERVICE_ENTRY, host).flatMap((entry) => {
-    const { ports, exportTo } = referencesOfResource(SERVICE_ENTRY, entry);
-    const applied = appliedToAnyCaller(
-      host,
-      { namespace: namespaceOf(entry.name), exportTo },
-      rules,
-    );
-    return ports.filter((port) => !applied.some((rule) => includesPort(rule.encryptedPorts, port)));
+  const wanted = [...coveringHosts(host)].flatMap((pattern) => wantedFor(RULE, pattern));
+  const rules = new RuleSet(wanted.flatMap(readRule));
+  return wantedFor(SERVICE_ENTRY, host).flatMap((resource) => {
+    const { ports, exportTo } = referencesOfResource(SERVICE_ENTRY, resource);
+    const entry = { namespace: namespaceOf(resource.name), exportTo };
+    return ports.filter((port) => !rules.encrypts({ host, entry, port }));
   });
 }

@@ -17,8 +17,7 @@ import { RULE_KINDS } from "../../base/model/shared_hosts.ts";
 import { referencesOfResource } from "../../core/safety/references.ts";
 import { RULE, trafficObjectOf } from "../../core/safety/resolve/host_changes.ts";
 import {
-  findEntriesWithoutTls,
-  findHeldRules,
+  findTlsOrderIn,
   resolveChanges,
   type ResourceChange,
 } from "../../core/safety/resolve/resolve_set.ts";
@@ -101,12 +100,13 @@ export function findEarlyLosers(
   { entering, pending, yielding }: Losers,
   stored: Collections,
 ): string[] {
-  const entries = findEntriesWithoutTls(stored, changes, pending).map(keyOf)
-    .filter((key) => !yielding.has(key));
+  const entries = findTlsOrderIn(stored, changes, (one) => !pending.has(keyOf(one))).keys()
+    .filter(({ kind }) => kind !== RULE).map(keyOf).filter((key) => !yielding.has(key));
   const kept = changes.filter((one) => one.kind === SERVICE_ENTRY && pending.has(keyOf(one)));
   const replacing = changes.filter((one) => one.kind === RULE && entering.has(keyOf(one)))
     .map((rule) => ({ ...rule, delivered: stored.get(RULE)?.get(rule.name) }));
-  return [...entries, ...findHeldRules([...kept, ...replacing]).map(keyOf)];
+  const rules = findTlsOrderIn(stored, [...kept, ...replacing], ({ kind }) => kind === RULE).keys();
+  return [...entries, ...rules.map(keyOf)];
 }
 
 /** Whether a source's rules encrypt a port of an entry's host that no other source's rule for it does. */

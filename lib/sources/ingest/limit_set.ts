@@ -1,10 +1,11 @@
 /** Counts the resources of a source, and filters them by namespace, kind or name. */
 import { matchesAny } from "../../base/util/pattern.ts";
 import { namespaceOf, type Resource } from "../../base/model/resource.ts";
-import { findExposedEntries } from "../../core/safety/resolve/exposed_entries.ts";
+import { findExposedEntries, lackingTls } from "../../core/safety/resolve/exposed_entries.ts";
 import { RULE } from "../../core/safety/resolve/host_changes.ts";
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
 import type { SourceSet } from "./received.ts";
+import { applyPush } from "./source_set.ts";
 import type { Collections } from "../../core/snapshot/collection.ts";
 
 /** Returns the number of resources by kind. Omits empty kinds. */
@@ -15,12 +16,13 @@ export function countByKind(collections: Collections): Record<string, number> {
 
 /**
  * Drops the resources outside `namespaces` (empty: all) and `kinds` (absent: all), and the entries
- * that would lose their TLS with them. Returns the same set if nothing is dropped.
+ * that would lose their TLS with them. If such an entry `stays`, it only loses its backends. Returns the same set if nothing is dropped.
  */
 export function limitTo(
   set: SourceSet,
   namespaces: readonly string[],
   kinds?: readonly string[],
+  stays: (entry: Resource) => boolean = () => false,
 ): SourceSet {
   if (namespaces.length === 0 && kinds === undefined) return set;
   const patterns = namespaces.length === 0 ? ["*"] : namespaces;
@@ -31,10 +33,16 @@ export function limitTo(
     set.collections.get(RULE) ?? [],
     (rule) => isOutside(RULE, rule),
   );
-  return without(
+  const rest = without(
     set,
     (kind, one) => isOutside(kind, one) || (kind === SERVICE_ENTRY && exposed.has(one.name)),
   );
+  const emptied = exposed.keys().map((name) => set.collections.get(SERVICE_ENTRY)!.get(name)!)
+    .filter((entry) => !isOutside(SERVICE_ENTRY, entry) && stays(entry))
+    .map((entry) => ({ resource: lackingTls(entry), upstreamVersion: "" })).toArray();
+  if (emptied.length === 0) return rest;
+  const head = { incremental: true };
+  return applyPush(rest, { head, kindName: SERVICE_ENTRY, resources: emptied, removed: [] });
 }
 
 /** Returns the same set if nothing is dropped. */

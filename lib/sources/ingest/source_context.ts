@@ -3,6 +3,7 @@
  * publisher and from the merge, and what each source needs from the table. A source's _set_ is all
  * its objects.
  */
+import type { Resource } from "../../base/model/resource.ts";
 import type { Clock } from "../../base/util/clock.ts";
 import type { HoldEvent, OfferOptions } from "../../core/publish/types.ts";
 import type { StoredSource } from "./received.ts";
@@ -16,6 +17,8 @@ import type { Collections } from "../../core/snapshot/collection.ts";
 export interface SourceConflicts extends OtherSources {
   /** Whether another source's object of that name is served. */
   readonly hasOtherOwner?: (kind: string, name: string) => boolean;
+  /** Whether a stored entry is served, and no other source has endpoints in it. */
+  readonly servesAlone?: (entry: Resource) => boolean;
   /** The objects that wait for a confirmation, or that this instance's cluster does not take. */
   readonly undelivered: readonly BlockedObject[];
   /** The entries that the union alters, or serves although they exceed the grants. */

@@ -37,6 +37,12 @@ export const UNREPLICATED_CASES: Cases = {
     { do: "edit", site: "b", hasTls: true, split: "all" },
     { do: "remove", site: "a" },
   ]),
+  "a service in plaintext passes to a site whose TLS rule the cluster refuses": on(SEPARATE, [
+    { do: "edit", site: "a" },
+    { do: "edit", site: "b", name: "till", hasTls: true },
+    { do: "refuse", kind: "DestinationRule" },
+    { do: "remove", site: "a" },
+  ]),
   "a service in plaintext passes to a site that has it with TLS": on(SEPARATE, [
     { do: "edit", site: "a" },
     { do: "edit", site: "b", hasTls: true },

@@ -6,13 +6,21 @@ import { keyOf, type ObjectName } from "../../../base/model/blocks.ts";
 import { namespaceOf } from "../../../base/model/resource.ts";
 import { systemClock } from "../../../base/util/clock.ts";
 import { listFirst } from "../../../base/util/text.ts";
+import { LACKS_TLS_MARKS } from "../../../core/safety/resolve/exposed_entries.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
+import { ApiError } from "../../../kubernetes/api/errors.ts";
 import { asDeclared, isWithdrawn } from "../../../kubernetes/replica/withdrawn.ts";
 import { liveClaims } from "../../../kubernetes/sink/judge/confinement.ts";
 import { WITHDRAWN, workloadsKey } from "../../../kubernetes/sink/live/index_keys.ts";
-import { isGone, type LiveObject, parentOf } from "../../../kubernetes/sink/live/objects.ts";
+import {
+  FIELD_MANAGER,
+  isGone,
+  type LiveObject,
+  parentOf,
+} from "../../../kubernetes/sink/live/objects.ts";
 import { SELECTOR_KEY } from "../../../kubernetes/sink/live/spec_summary.ts";
 import { exposedAmong } from "../../../kubernetes/sink/plan/withdrawn_tls.ts";
+import { MERGE_PATCH } from "../../../kubernetes/sink/write/writer.ts";
 import type { SiteGrants } from "../../../sites/enrol/record.ts";
 import { Holders } from "../../../sources/grants/holders.ts";
 import { SERVICE_DOMAIN } from "../../../sources/grants/hosts.ts";
@@ -68,10 +76,44 @@ async function removeInRounds(
     }
     const isConnected = site.leases.some(({ holder }) => holder !== undefined);
     if (!isConnected || round > ROUNDS.forReplica) {
-      await removeObjects({ ...site, objects }, inventory, cluster, screens);
+      const withoutRules = { ...site, objects: site.objects.filter(({ rule }) => !rule) };
+      const ungranted = findWithdrawn(withoutRules, inventory.owners, grants, domain);
+      const { staying = [], leaving = [] } = Object.groupBy(objects, (one) => {
+        const onlyLacksTls = one.kind === SERVICE_ENTRY && !ungranted.includes(one);
+        return onlyLacksTls && !isShared(one, inventory.owners) ? "staying" : "leaving";
+      });
+      for (const entry of staying) await removeBackends(entry, cluster);
+      await removeObjects({ ...site, objects: leaving }, inventory, cluster, screens);
     }
     await systemClock.sleep(PAUSE, cluster.signal);
   }
+}
+
+/** Writes the form of `lackingTls`. If the cluster refuses that, the next round finds the entry. */
+async function removeBackends(
+  { kind, name, uid, resourceVersion }: LiveObject,
+  { resources, signal }: Connection,
+): Promise<void> {
+  const [namespace, shortName] = name.split("/") as [string, string];
+  const path = `${resources.path({ kind, namespace })}/${encodeURIComponent(shortName)}` +
+    `?fieldManager=${FIELD_MANAGER}`;
+  const body = {
+    metadata: { uid, resourceVersion, annotations: LACKS_TLS_MARKS },
+    spec: { resolution: "STATIC", endpoints: null, workloadSelector: null },
+  };
+  try {
+    await resources.client.call({ method: "PATCH", path, contentType: MERGE_PATCH, body }, signal);
+  } catch (error) {
+    if (!(error instanceof ApiError)) throw error;
+  }
+}
+
+/** Whether another site has endpoints in an entry. */
+function isShared(entry: LiveObject, owners: readonly Owner[]): boolean {
+  const selection = selectionOf(entry, entry.selector?.[SELECTOR_KEY]);
+  return owners.flatMap(({ objects }) => objects).some((one) =>
+    one.owner !== entry.owner && parentOf(one) && selectionOf(one, one.selectedAs) === selection
+  );
 }
 
 /** Returns the objects of a site that have lost their grant. `owners` includes the site. */
@@ -101,7 +143,7 @@ export function findWithdrawn(
     parentOf(live) === undefined
       ? [live]
       : bySelector.get(selectionOf(live, live.selectedAs)) ?? [];
-  // An entry leaves with the rule that encrypts it, and a round earlier.
+  // An entry loses its backends a round before the rule that encrypts them goes.
   const exposed = exposedAmong(site.objects, (rule) => isWithdrawn(rule, grants));
   const isExposed = ({ kind, name }: ObjectName) => kind === SERVICE_ENTRY && exposed.has(name);
   return site.objects.filter((live) =>

@@ -5,11 +5,9 @@
  */
 import type { BlockCause } from "../../../base/model/blocks.ts";
 import type { Resource } from "../../../base/model/resource.ts";
-import type { EncryptedPorts } from "../../../base/model/rule_tls.ts";
 import type { WorkloadEntry } from "../../../base/wire/messages.ts";
 import type { ObjectChange } from "../dependence.ts";
-import type { References } from "../references.ts";
-import type { DiallingEntry } from "./dialled_ports.ts";
+import type { Rule } from "../tls/rule_set.ts";
 import type { TrafficObject } from "./needs.ts";
 
 export interface Change extends ObjectChange {
@@ -36,39 +34,13 @@ export interface EndpointLimits {
 }
 
 /** A DestinationRule at the destination. */
-export interface ServedRule
-  extends Pick<TrafficObject, "name" | "isForeign">, Pick<References, "exportTo" | "isSelective"> {
-  readonly encryptedPorts: EncryptedPorts;
-}
+export interface ServedRule extends Rule, Pick<TrafficObject, "isForeign"> {}
 
-/** The part of a destination that `tls_waits.ts` reads. */
-export interface ServedTls<Own = never> {
-  /** Returns the rules of all owners with exactly this host, which may be a wildcard. */
-  rulesFor(host: string): Iterable<ServedRule>;
-  /** Returns the hosts that are served for an entry although the changes take it for new. */
-  retainedHostsOf?(entry: string): readonly string[];
-  /** See {@link Destination.objectsFor}. */
-  objectsFor?(kind: string, host: string): Iterable<TrafficObject>;
-  /** See {@link Destination.workloadsOf}. */
-  workloadsOf?(entry: TrafficObject): Iterable<TrafficObject>;
-  /** Returns the served entries of the changes' sources that select hand-written WorkloadEntries. */
-  selectingEntries?(): Iterable<TrafficObject>;
-  /** Returns the served entry that a change concerns. */
-  servedEntryOf?(change: Own): DiallingEntry;
-  /** Returns that entry with the ports and endpoints that the change gives it. */
-  wantedEntryOf?(change: Own): DiallingEntry;
-}
-
-export interface Destination<Own extends Change> extends ServedTls<Own> {
-  /** Set if a blocked entry's new endpoints are written before the changes that pass. */
-  readonly writesSingly?: boolean;
+/** The part of a destination that decides the encryption of its calls. */
+export interface TlsDestination<Own extends Change> {
   servedOf(change: Own): Resource | undefined;
   /** Returns `change.resource` as its source sent it, if the destination serves another form. */
   sentOf?(change: Own): Resource | undefined;
-  /** Whether a host is in a staged edit, whose intermediate routes the source did not send. */
-  isStaged?(host: string): boolean;
-  /** Whether a generated WorkloadEntry stands for an instance of a registry. Default: no. */
-  isOfRegistry?(change: Own): boolean;
   /**
    * Returns the served entries or rules of one kind for a host, with those of other sources. Routes
    * count for the hosts of their subsets. Objects that a change replaces are ignored.
@@ -76,5 +48,22 @@ export interface Destination<Own extends Change> extends ServedTls<Own> {
   objectsFor(kind: string, host: string): Iterable<TrafficObject>;
   /** Returns the served WorkloadEntries that an entry with a selector may select. */
   workloadsOf(entry: TrafficObject): Iterable<TrafficObject>;
+  /** Returns everybody's rules with exactly this host, which may be a wildcard. */
+  rulesFor(host: string): Iterable<ServedRule>;
+  /** Returns the hosts of the served entries of the changes' sources. */
+  ownHosts(): Iterable<string>;
+  /** Whether a wanted entry takes the hosts of served ones from another source. Default: no. */
+  changesOwner?(served: readonly Own[], wanted: Own): boolean;
+  /** Returns the hosts that are served for an entry although the changes take it for new. */
+  retainedHostsOf?(entry: string): readonly string[];
+}
+
+export interface Destination<Own extends Change> extends TlsDestination<Own> {
+  /** Set if a blocked entry's new endpoints are written before the changes that pass. */
+  readonly writesSingly?: boolean;
+  /** Whether a host is in a staged edit, whose intermediate routes the source did not send. */
+  isStaged?(host: string): boolean;
+  /** Whether a generated WorkloadEntry stands for an instance of a registry. Default: no. */
+  isOfRegistry?(change: Own): boolean;
   limitsOf?(change: Own, served: Resource, newest: Resource): EndpointLimits;
 }

@@ -1,16 +1,48 @@
 /**
  * A grant, a filter or another owner can take a DestinationRule away from an entry that does not
- * change itself. This file finds the entries that proxies would then call in plaintext. No I/O.
+ * change itself. This file finds the entries that proxies would then call in plaintext, and
+ * makes the form in which such an entry can stay. No I/O.
  */
-import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
-import { includesPort } from "../../../base/model/rule_tls.ts";
-import { Multimap } from "../../../base/util/indexes/multimap.ts";
-import { appliedAmong, distinctCallers } from "../../convert/analysis/applied_rules.ts";
-import { coveringHosts } from "../../convert/analysis/visibility_index.ts";
+import { OUT_OF_SERVICE_ANNOTATION } from "../../../base/model/registry_annotation.ts";
+import type { Resource } from "../../../base/model/resource.ts";
+import { cachedByIdentity } from "../../../base/util/cached_by_identity.ts";
+import { decodeEntry } from "../../../base/wire/decode_entry.ts";
+import type { StringMap } from "../../../base/wire/messages.ts";
+import { decodeObject } from "../../snapshot/decode_object.ts";
+import { editEntry } from "../../snapshot/endpoints.ts";
+import { hostsOfEntry } from "../../snapshot/entry_hosts.ts";
 import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
 import { referencesOfResource } from "../references.ts";
-import { scoped } from "../rule_policies.ts";
+import { readRule, RuleSet } from "../tls/rule_set.ts";
+import { calledEntryOf, findWrongCalls } from "../tls/wrong_calls.ts";
 import { RULE } from "./host_changes.ts";
+
+/** Marks an entry that has lost its endpoints with its TLS rule. */
+export const LACKS_TLS_ANNOTATION = "pinnace-lacks-tls";
+
+/** The mark for a service that is out of service keeps the guard from holding the loss. */
+export const LACKS_TLS_MARKS = {
+  [LACKS_TLS_ANNOTATION]: "true",
+  [OUT_OF_SERVICE_ANNOTATION]: "true",
+} as const;
+
+/** Without any entry, Istio's default `ALLOW_ANY` would pass the host's requests on in plaintext. */
+export const lackingTls: (entry: Resource) => Resource = cachedByIdentity((entry: Resource) =>
+  withoutBackends(entry, LACKS_TLS_MARKS)
+);
+
+/**
+ * Returns an entry that fails every request, with `marks` among its annotations. With any other
+ * resolution, proxies would find a backend without endpoints, or istiod could crash.
+ */
+export function withoutBackends(entry: Resource, marks: StringMap): Resource {
+  const decoded = decodeEntry(entry);
+  if (decoded === undefined) return entry;
+  const { workloadSelector: _, ...rest } = decoded.entry;
+  const annotations = { ...decoded.annotations, ...marks };
+  const fields = { resolution: "STATIC", endpoints: [] } as const;
+  return editEntry(entry, { ...decoded, entry: rest, annotations }, fields);
+}
 
 /**
  * Maps the name of each entry with a call that only missing rules encrypt to the name of such a
@@ -23,13 +55,19 @@ export function findExposedEntries(
 ): Map<string, string> {
   const exposed = new Map<string, string>();
   const all = [...rules];
-  if (!all.some((rule) => isMissing(rule) && hasTls(rule))) return exposed;
-  const byHost = new Multimap<Resource>();
-  for (const rule of all) {
-    for (const host of referencesOfResource(RULE, rule).hosts) byHost.add(host, rule);
-  }
+  const missing = new RuleSet(all.filter((one) => isMissing(one) && hasTls(one)).flatMap(readRule));
+  if (missing.all.length === 0) return exposed;
+  const wanted = { entries: [], rules: new RuleSet(all.flatMap(readRule)) };
+  const present = new RuleSet(all.filter((one) => !isMissing(one)).flatMap(readRule));
   for (const entry of entries) {
-    const rule = missedRulesOf(entry, byHost, isMissing)[0];
+    const suspects = hostsOfEntry(entry).flatMap((host) => missing.covering(host));
+    if (suspects.length === 0) continue;
+    const { spec, labels } = decodeObject(SERVICE_ENTRY, entry);
+    const next = { entries: [calledEntryOf(entry.name, spec, labels)], rules: present };
+    const rule = findWrongCalls(wanted, next, wanted).filter(({ isPlaintext }) => isPlaintext)
+      .flatMap(({ caller }) => wanted.rules.appliedTo(caller)).find((one) =>
+        suspects.includes(one)
+      );
     if (rule !== undefined) exposed.set(entry.name, rule.name);
   }
   return exposed;
@@ -37,30 +75,4 @@ export function findExposedEntries(
 
 export function hasTls(rule: Resource): boolean {
   return referencesOfResource(RULE, rule).encrypts;
-}
-
-/** Returns the rules that would encrypt a call of the entry which is plaintext without the missing ones. */
-function missedRulesOf(
-  entry: Resource,
-  rules: Multimap<Resource>,
-  isMissing: (rule: Resource) => boolean,
-): Resource[] {
-  const { hosts, ports, exportTo } = referencesOfResource(SERVICE_ENTRY, entry);
-  const service = namespaceOf(entry.name);
-  return hosts.flatMap((host) => {
-    const covering = [...coveringHosts(host)].flatMap((pattern) =>
-      Array.from(
-        rules.get(pattern),
-        (rule) => scoped({ ...referencesOfResource(RULE, rule), rule }, rule.name, pattern),
-      )
-    );
-    const present = covering.filter(({ rule }) => !isMissing(rule));
-    return distinctCallers({ namespace: service, exportTo }, covering).flatMap((caller) => {
-      const applied = appliedAmong({ host, service, caller }, covering);
-      const left = appliedAmong({ host, service, caller }, present);
-      return ports.filter((port) => !left.some((one) => includesPort(one.encryptedPorts, port)))
-        .flatMap((port) => applied.filter((one) => includesPort(one.encryptedPorts, port)))
-        .map(({ rule }) => rule);
-    });
-  });
 }

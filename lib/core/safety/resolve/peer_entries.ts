@@ -1,32 +1,25 @@
 /**
  * A peer gets entries and rules in separate pushes, and may be slow to answer one, or reject it.
- * This file keeps out of a push the entries that would overtake their TLS rule (`tls_waits.ts`),
- * the end of a port's TLS while the peer still has the port (`tls_holds.ts`), the move of a host
- * that would meet the rules of its previous service, and the weight for a new primary while the
- * peer still has the old one (`primary_routes.ts`).
+ * This file keeps out of a push the entries that would overtake their TLS rule, the end of a call's
+ * TLS while the peer still has the call (`tls_waits.ts`), the move of a host that would meet the rules
+ * of its previous service, and the weight for a new primary while the peer still has the old one
+ * (`primary_routes.ts`).
  */
 import { type BlockCause, keyOf } from "../../../base/model/blocks.ts";
 import { hostsOfRuleSpec } from "../../../base/model/full_host.ts";
 import type { Resource } from "../../../base/model/resource.ts";
-import { coveringHosts } from "../../convert/analysis/visibility_index.ts";
 import type { Collection, Collections } from "../../snapshot/collection.ts";
 import { decodeObject } from "../../snapshot/decode_object.ts";
 import { addedHosts, hostsOfEntry } from "../../snapshot/entry_hosts.ts";
 import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
-import { referencesOfResource } from "../references.ts";
 import type { RuleSpec } from "../stages/edit.ts";
 import { encode } from "../stages/encode.ts";
 import { withTlsOfRule } from "../stages/tls_policies.ts";
 import { newlySwitchedHosts, switchWeightsOf, withSwitchWeights } from "../switch_weights.ts";
+import { hasTls } from "./exposed_entries.ts";
 import { RULE } from "./host_changes.ts";
 import { hasStaleEndpoints } from "./listed_endpoints.ts";
-import {
-  changesBetween,
-  findAwaitedRules,
-  findHeldRules,
-  resolveSet,
-  type ResourceChange,
-} from "./resolve_set.ts";
+import { changesBetween, findTlsOrderIn, resolveSet, type ResourceChange } from "./resolve_set.ts";
 
 export interface EntriesAndRules {
   readonly entries: Collection;
@@ -40,12 +33,14 @@ const NOT_TAKEN: BlockCause = { code: "slow", reason: "", remedy: "" };
 export function entriesToOffer(held: EntriesAndRules, wanted: EntriesAndRules): Collection {
   if (held.rules.version === wanted.rules.version) return wanted.entries;
   const { changed } = wanted.rules.diff(held.rules);
-  if (!changed.some(encrypts)) return wanted.entries;
+  if (!changed.some(hasTls)) return wanted.entries;
   const from = collectionsOf(held);
   const to = collectionsOf(wanted);
-  const awaited = findAwaitedRules(from, changesBetween(from, to));
-  if (awaited.length === 0) return wanted.entries;
-  return resolveSet(from, to, new Set(awaited.map(keyOf)), NOT_TAKEN).served.get(SERVICE_ENTRY)!;
+  const order = findTlsOrderIn(from, changesBetween(from, to), ({ kind }) => kind !== RULE);
+  if (order.size === 0) return wanted.entries;
+  return resolveSet(from, to, new Set(order.values().map(keyOf)), NOT_TAKEN).served.get(
+    SERVICE_ENTRY,
+  )!;
 }
 
 /**
@@ -85,15 +80,11 @@ export function rulesToOffer(held: EntriesAndRules, wanted: EntriesAndRules): Co
   if (held.rules.version === wanted.rules.version) return wanted.rules;
   if (held.entries.version === wanted.entries.version) return wanted.rules;
   const { changed: replaced } = held.rules.diff(wanted.rules);
-  if (!replaced.some(encrypts)) return wanted.rules;
-  const waiting = findHeldRules(changesBetween(collectionsOf(held), collectionsOf(wanted)));
-  // A filter can take an entry and its rule from a peer in one step, without any stage.
-  const leaving = wanted.entries.diff(held.entries).removed
-    .flatMap((name) => hostsOfEntry(held.entries.get(name)!));
-  const inUse = new Set(leaving.flatMap((host) => [...coveringHosts(host)]));
-  const needed = replaced.filter((rule) => encrypts(rule) && !wanted.rules.get(rule.name))
-    .filter((rule) => referencesOfResource(RULE, rule).hosts.some((host) => inUse.has(host)));
-  return wanted.rules.patch([...needed, ...waiting.map(withServedTls)], []);
+  if (!replaced.some(hasTls)) return wanted.rules;
+  const from = collectionsOf(held);
+  const changes = changesBetween(from, collectionsOf(wanted));
+  const waiting = findTlsOrderIn(from, changes, ({ kind }) => kind === RULE).keys();
+  return wanted.rules.patch([...waiting.flatMap(withServedTls)], []);
 }
 
 /** Returns the routes to offer a peer that was sent `held.routes`, and may have any of `held.entries`. */
@@ -133,15 +124,13 @@ function hostsWithOldEndpoint(held: Collection, wanted: Collection): string[] {
   return switched.flatMap(hostsOfEntry);
 }
 
-function withServedTls({ delivered, desired }: ResourceChange): Resource {
-  if (desired === undefined) return delivered!;
-  const served = decodeObject(RULE, delivered!).spec as RuleSpec["spec"];
+/** A rule that moves to another host cannot wait, because the entry of that host waits for it. */
+function withServedTls({ delivered, desired }: ResourceChange): Resource[] {
+  if (delivered === undefined || desired === undefined) return delivered ? [delivered] : [];
+  const served = decodeObject(RULE, delivered).spec as RuleSpec["spec"];
   const origin = { ...decodeObject(RULE, desired), resource: desired } as RuleSpec;
-  return encode(RULE, origin, withTlsOfRule(origin.spec, served)).resource;
-}
-
-function encrypts(rule: Resource): boolean {
-  return referencesOfResource(RULE, rule).encrypts;
+  if (origin.spec.host !== served.host) return [];
+  return [encode(RULE, origin, withTlsOfRule(origin.spec, served)).resource];
 }
 
 function collectionsOf({ entries, rules }: EntriesAndRules): Collections {

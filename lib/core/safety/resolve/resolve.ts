@@ -2,7 +2,8 @@
  * When some changes are blocked, serving just the others could break a route. This file decides
  * what is served instead, whether the objects go to a cluster or to a peer. It has no I/O or clock.
  *
- * 1. The changes that depend on a blocked one wait too, as a new entry does for its TLS rule.
+ * 1. The changes that depend on a blocked one wait too, and so do those that would give a call the
+ *    wrong encryption without it (`tls_waits.ts`).
  * 2. Each ServiceEntry that waits stays served in its previous version, with the newest endpoints
  *    that fit that version and that the destination allows. The route of a service with a primary
  *    follows those endpoints (`primary_routes.ts`).
@@ -18,9 +19,9 @@ import type { StringMap } from "../../../base/wire/messages.ts";
 import { Dependences } from "../dependence.ts";
 import { decodeObject } from "../../snapshot/decode_object.ts";
 import { isOfRegistry, SERVICE_ENTRY } from "../../snapshot/instances.ts";
+import { dialsNewPort } from "../tls/backends.ts";
 import { type EarlyEndpoints, findEarlyEndpoints, findEarlyRoutes } from "./canaries.ts";
 import type { Change, Destination } from "./destination.ts";
-import { dialsNewPort } from "./dialled_ports.ts";
 import {
   ChangesByHost,
   type DecodedChange,
@@ -32,8 +33,7 @@ import { keepEntry, type KeptEntry } from "./kept_entry.ts";
 import { type Instance, type Need, type TrafficObject, unmetNeeds } from "./needs.ts";
 import { PrimaryRoutes } from "./primary_routes.ts";
 import { findRepair } from "./repairs.ts";
-import { findTlsHolds } from "./tls_holds.ts";
-import { findEarlyReplacements, findTlsWaits, type TlsWait } from "./tls_waits.ts";
+import { findTlsWaits, isRule, type TlsWait } from "./tls_waits.ts";
 
 /** The decision on a change that waits. Its object stays as it is served, except for `entry` or `route`. */
 export interface Kept extends Partial<KeptEntry> {
@@ -52,12 +52,8 @@ export function resolve<Own extends Change>(
   const resolution = new Resolution(changes, at, dependences ?? dependencesAmong(changes));
   while (true) {
     const kept = resolution.keep();
-    const replacements = findEarlyReplacements(changes, at, (rule) => kept.has(rule));
-    if (resolution.holdTls(replacements, kept)) continue;
-    const tlsWaits = findTlsWaits(changes, at, (rule) => kept.has(rule));
+    const tlsWaits = findTlsWaits(changes, at, (change) => kept.get(change));
     if (resolution.awaitTls(tlsWaits, kept)) continue;
-    const tlsHolds = findTlsHolds(changes, (entry) => kept.has(entry));
-    if (resolution.holdTls(tlsHolds, kept)) continue;
     if (resolution.repair(kept) || resolution.protectCanaries(kept)) continue;
     if (resolution.followPrimaries(kept)) continue;
     return withTlsMarks(kept, tlsWaits);
@@ -79,8 +75,8 @@ class Resolution<Own extends Change> {
   readonly #needed = new Map<Own, readonly StringMap[]>();
   /** By host, the endpoints that wait for its route. */
   readonly #early = new Map<string, EarlyEndpoints<Own>>();
-  /** For each entry that waits for TLS, the served ports that have none meanwhile. */
-  readonly #plainPorts = new Map<Own, readonly number[]>();
+  /** For each entry that waits for TLS, the ports that must dial no further port of a backend. */
+  readonly #closedPorts = new Map<Own, ReadonlySet<number>>();
 
   constructor(changes: readonly Own[], at: Destination<Own>, dependences: Dependences<Own>) {
     this.#at = at;
@@ -101,37 +97,25 @@ class Resolution<Own extends Change> {
   }
 
   /**
-   * Step 1 for the entries that lack their TLS rule. Their other rules wait with them, because
-   * those would act on whoever has the host now, or name a port that it lacks. Returns false if
-   * there is nothing left to do.
+   * Step 1 for TLS. The other rules of an entry's new hosts wait with it, because those would act on
+   * whoever has the host now, or name a port that it lacks. Returns false if nothing is left to do.
    */
   awaitTls(waits: ReadonlyMap<Own, TlsWait<Own>>, kept: ReadonlyMap<Own, Kept>): boolean {
-    const known = this.#plainPorts.size;
-    for (const [entry, { plainPorts }] of waits) {
-      if (plainPorts.length > 0) this.#plainPorts.set(entry, plainPorts);
-    }
-    const passing = [...waits].filter(([entry]) => !kept.has(entry));
-    for (const [entry, { rule, growingHosts }] of passing) {
-      const { cause } = kept.get(rule)!;
-      const rules = this.#dependences.rulesFor(growingHosts, entry).filter((one) => !kept.has(one));
-      for (const change of [entry, ...rules]) {
-        this.#causes.set(change, { ...cause, waitsFor: cause.waitsFor ?? keyOf(rule) });
+    const passing = [...waits].filter(([change]) => !kept.has(change));
+    // An entry may have nothing to wait for once a rule stays as it is.
+    const ofRules = passing.filter(([change]) => isRule(change));
+    for (const [change, { awaited, growingHosts }] of ofRules.length > 0 ? ofRules : passing) {
+      const { cause } = kept.get(awaited)!;
+      const rules = this.#dependences.rulesFor([...growingHosts], change);
+      for (const one of [change, ...rules.filter((rule) => !kept.has(rule))]) {
+        this.#causes.set(one, { ...cause, waitsFor: cause.waitsFor ?? keyOf(awaited) });
       }
     }
-    return passing.length > 0 || this.#plainPorts.size > known;
-  }
-
-  /**
-   * Step 1 for the rules that would leave a served port without TLS, each with the change that it
-   * waits for. Returns false if none does.
-   */
-  holdTls(holds: ReadonlyMap<Own, Own>, kept: ReadonlyMap<Own, Kept>): boolean {
-    const passing = [...holds].filter(([rule]) => !kept.has(rule));
-    for (const [rule, awaited] of passing) {
-      const { cause } = kept.get(awaited)!;
-      this.#causes.set(rule, { ...cause, waitsFor: cause.waitsFor ?? keyOf(awaited) });
-    }
-    return passing.length > 0;
+    if (passing.length > 0) return true;
+    const closing = [...waits]
+      .filter(([one, { closedPorts }]) => closedPorts.size > 0 && !this.#closedPorts.has(one));
+    for (const [entry, { closedPorts }] of closing) this.#closedPorts.set(entry, closedPorts);
+    return closing.length > 0;
   }
 
   /** Steps 3 and 4. Returns false if there is nothing left to do. */
@@ -227,13 +211,13 @@ class Resolution<Own extends Change> {
     if (served === undefined) return { cause };
     const newest = this.#dependences.newestOf(change);
     const versions = newest.map((one) => ({ ...one, resource: this.#sentOf(one) }));
-    const plainPorts = newest.flatMap((one) => this.#plainPorts.get(one) ?? []);
-    const entry = plainPorts.length > 0 ? decodeObject(change.kind, served).spec : {};
+    const closedPorts = newest.flatMap((one) => [...this.#closedPorts.get(one) ?? []]);
+    const entry = closedPorts.length > 0 ? decodeObject(change.kind, served).spec : {};
     const awaitsRoute = (endpoint: Instance): boolean =>
       change.before!.hosts.some((host) => this.#early.get(host)?.includes(endpoint));
     const kept = keepEntry(served, versions, {
       limitsOf: (newest) => this.#at.limitsOf?.(change, served, newest),
-      isEarly: (one) => awaitsRoute(one) || dialsNewPort(entry, one, plainPorts),
+      isEarly: (one) => awaitsRoute(one) || dialsNewPort(entry, one, closedPorts),
       needed: this.#needed.get(change) ?? [],
       mayEmpty: cause.code !== "held",
     });
@@ -300,8 +284,8 @@ function withTlsMarks<Own extends Change>(
   kept: Map<Own, Kept>,
   waits: ReadonlyMap<Own, TlsWait<Own>>,
 ): Map<Own, Kept> {
-  for (const [entry, { isExposed }] of waits) {
-    if (isExposed) continue;
+  for (const [entry, { awaitsTls }] of waits) {
+    if (!awaitsTls) continue;
     const decision = kept.get(entry)!;
     kept.set(entry, { ...decision, cause: { ...decision.cause, awaitsTls: true } });
   }

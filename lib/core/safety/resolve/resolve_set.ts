@@ -11,22 +11,19 @@ import {
 } from "../../../base/model/blocks.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../../base/model/kind.ts";
 import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
-import { encryptedPortsOf } from "../../../base/model/rule_tls.ts";
-import { readEndpointSource } from "../../../base/wire/entry_head.ts";
 import { Collection, type Collections } from "../../snapshot/collection.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../snapshot/instances.ts";
-import { decodeObject } from "../../snapshot/decode_object.ts";
+import { hostsOfEntry } from "../../snapshot/entry_hosts.ts";
 import { referencesOfResource } from "../references.ts";
-import { policiesOf } from "../rule_policies.ts";
+import { readRule, ruleOf } from "../tls/rule_set.ts";
 import { workloadIndexes } from "../../snapshot/selection_indexes.ts";
-import type { Change, Destination, EndpointLimits, ServedTls } from "./destination.ts";
+import type { Change, Destination, EndpointLimits } from "./destination.ts";
 import { RULE, trafficObjectOf } from "./host_changes.ts";
 import { findByHost } from "./host_index.ts";
 import { hasStaleEndpoints } from "./listed_endpoints.ts";
 import type { TrafficObject } from "./needs.ts";
 import { resolve } from "./resolve.ts";
-import { findTlsHolds } from "./tls_holds.ts";
-import { findTlsWaits } from "./tls_waits.ts";
+import { findTlsOrder } from "./tls_waits.ts";
 
 export interface ResourceChange extends ObjectName, Pick<Change, "cause" | "hasRefusedEndpoints"> {
   readonly delivered: Resource | undefined;
@@ -39,8 +36,8 @@ export interface Surroundings {
   readonly limitsOf?: ((served: Resource, newest: Resource) => EndpointLimits) | undefined;
   /** Returns the rules and the endpoints that other sources have for a host. */
   readonly othersFor?: ((kind: string, host: string) => readonly TrafficObject[]) | undefined;
-  /** See {@link ServedTls}. The guard or an HA pair may serve an entry that the set lacks. */
-  readonly retainedHostsOf?: ServedTls["retainedHostsOf"] | undefined;
+  /** See {@link Destination}. The guard or an HA pair may serve an entry that the set lacks. */
+  readonly retainedHostsOf?: Destination<Change>["retainedHostsOf"] | undefined;
 }
 
 export interface KeptObject {
@@ -67,28 +64,13 @@ export function resolveChanges(
   return objects;
 }
 
-/** Returns the changes of rules that must be made before that of an entry, for the sake of TLS. */
-export function findAwaitedRules(
+/** See {@link findTlsOrder}. `set` has the objects that do not change. */
+export function findTlsOrderIn(
   set: Collections,
   changes: readonly ResourceChange[],
-): ObjectName[] {
-  const waits = findTlsWaits(changes.map(withReferences), destinationOf(set, {}), () => true);
-  return Array.from(waits.values(), ({ rule }) => rule);
-}
-
-/** Returns the changes of entries that would lack their TLS without those of the `pending` rules. */
-export function findEntriesWithoutTls(
-  set: Collections,
-  changes: readonly ResourceChange[],
-  pending: ReadonlySet<string>,
-): ObjectName[] {
-  const isPending = (rule: ObjectName): boolean => pending.has(keyOf(rule));
-  return [...findTlsWaits(changes.map(withReferences), destinationOf(set, {}), isPending).keys()];
-}
-
-/** Returns the changes of rules that must follow that of an entry, for the sake of TLS. */
-export function findHeldRules(changes: readonly ResourceChange[]): ResourceChange[] {
-  return [...findTlsHolds(changes.map(withReferences), () => true).keys()];
+  first: (change: ObjectName) => boolean,
+): Map<ResourceChange, ResourceChange> {
+  return findTlsOrder(changes.map(withReferences), destinationOf(set, {}), first);
 }
 
 function withReferences(change: ResourceChange): Change & ResourceChange {
@@ -114,20 +96,13 @@ function destinationOf(
     servedOf: ({ delivered }) => delivered,
     limitsOf: (_, served, newest) => limitsOf?.(served, newest) ?? {},
     objectsFor,
-    rulesFor: (host) =>
-      objectsFor(RULE, host)
-        .map((one) => ({
-          ...one,
-          ...policiesOf(one.spec),
-          encryptedPorts: encryptedPortsOf(one.spec),
-        })),
-    servedEntryOf: ({ kind, delivered }) => decodeObject(kind, delivered!).spec,
-    wantedEntryOf: ({ kind, desired }) => decodeObject(kind, desired!).spec,
+    rulesFor: (host) => [
+      ...findByHost(RULE, set.get(RULE) ?? EMPTY, host).flatMap(readRule),
+      ...(othersFor?.(RULE, host) ?? [])
+        .map(({ name, spec }) => ({ ...ruleOf(name, spec), isForeign: true })),
+    ],
+    ownHosts: () => Iterator.from(set.get(SERVICE_ENTRY) ?? EMPTY).flatMap(hostsOfEntry),
     retainedHostsOf: (entry) => retainedHostsOf?.(entry) ?? [],
-    selectingEntries: () =>
-      Iterator.from(set.get(SERVICE_ENTRY) ?? EMPTY)
-        .filter(({ bytes }) => readEndpointSource(bytes).selector !== undefined)
-        .map((one) => trafficObjectOf(SERVICE_ENTRY, one)),
     workloadsOf({ name, spec: { workloadSelector } }) {
       const all = set.get(WORKLOAD_ENTRY) ?? EMPTY;
       return workloadIndexes.of(all, undefined)

@@ -1,205 +1,167 @@
 /**
- * Proxies call a host in plaintext until they have the DestinationRule that turns on TLS for it.
- * While a source's rule is pending, this file compares the calls that would leave in plaintext with
- * those that do already, and finds the changes that would add one. A call is a caller's namespace,
- * a host, a port, and the backend's port that it reaches. A backend's address is no part of it, so
- * endpoints stay fresh. It serves every kind of destination. No I/O.
+ * While some changes of a source are pending, the others may give a call the wrong encryption. This
+ * file names the change that must wait for each such call, and the one that it waits for. An entry or
+ * WorkloadEntry waits if it adds the call, and a rule waits if the call is served already. No I/O.
  */
-import { type Exported, isVisibleTo } from "../../../base/model/audience.ts";
-import { namespaceOf } from "../../../base/model/resource.ts";
-import { Multimap } from "../../../base/util/indexes/multimap.ts";
-import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
-import type { ObjectChange } from "../dependence.ts";
-import { type References, referencesOf, type ReferringSpec } from "../references.ts";
-import { policiesOf } from "../rule_policies.ts";
-import type { Change, ServedTls } from "./destination.ts";
-import { dialledPorts, dialsNewPort } from "./dialled_ports.ts";
-import type { TrafficObject } from "./needs.ts";
-import { PendingRules, type PortCall } from "./pending_rules.ts";
-import { selects, withSelected, writtenWorkloadOf } from "./selected_workloads.ts";
+import { isVisibleTo } from "../../../base/model/audience.ts";
+import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../snapshot/instances.ts";
+import { isSameSource } from "../dependence.ts";
+import { backendsOf } from "../tls/backends.ts";
+import { RuleSet } from "../tls/rule_set.ts";
+import { calledEntryOf, findWrongCalls, type WrongCall } from "../tls/wrong_calls.ts";
+import type { Change, TlsDestination } from "./destination.ts";
+import { RULE } from "./host_changes.ts";
+import { type HostEntry, type HostVersions, type Pending, TlsVersions } from "./tls_versions.ts";
 
 export interface TlsWait<Own> {
-  /** The change of the rule that this one waits for. */
-  readonly rule: Own;
-  /** The hosts that its source does not serve yet, and those to which the entry brings a port. */
-  readonly growingHosts: readonly string[];
-  /** The served ports of the entry's hosts that have no TLS meanwhile. */
-  readonly plainPorts: readonly number[];
-  /** Whether a port that is served already lacks its rule too, so that plaintext leaves meanwhile. */
-  readonly isExposed: boolean;
+  /** The pending change that this one waits for. */
+  readonly awaited: Own;
+  /** The hosts on which the change would add a wrong call, on a port that is not served yet. */
+  readonly growingHosts: Set<string>;
+  /** The served ports that must dial no further port of a backend meanwhile. */
+  readonly closedPorts: Set<number>;
+  /** Whether it waits to prevent plaintext, and no served port lacks that TLS meanwhile. */
+  awaitsTls: boolean;
 }
 
-/**
- * Returns the changes of entries and of WorkloadEntries that must not be made before that
- * of a rule. `isPending` tells whether the change of a rule is still to be made. The others count as
- * made.
- */
+type Call<Own> = WrongCall<HostEntry<Own>>;
+
+/** Returns the changes that must not be made before a pending one. The others count as made. */
 export function findTlsWaits<Own extends Change>(
   changes: readonly Own[],
-  at: ServedTls<Own>,
-  isPending: (rule: Own) => boolean,
+  at: TlsDestination<Own>,
+  pending: Pending<Own>,
+  counts: (call: WrongCall) => boolean = () => true,
 ): Map<Own, TlsWait<Own>> {
   const waits = new Map<Own, TlsWait<Own>>();
-  if (!changes.some((one) => one.after?.encrypts && isPending(one))) return waits;
-  const calls = new PlaintextCalls(changes, at, new PendingRules(changes, at, isPending));
-  for (const change of changes) {
-    // Only an entry and a generated WorkloadEntry have ports.
-    const wait = change.after?.ports.length ? calls.waitOf(change) : calls.waitOfWorkload(change);
-    if (wait !== undefined) waits.set(change, wait);
+  if (!changes.some(({ kind }) => kind === RULE)) return waits;
+  const all = new TlsVersions(changes, at, pending);
+  const exposed = new Set<Own | undefined>();
+  for (const host of hostsToJudge(changes, at)) {
+    const versions = all.of(host);
+    if (versions === undefined) continue;
+    const served = versions.served.entries
+      .flatMap((entry) => entry.spec.ports?.map(({ number: port = 0 }) => ({ entry, port })) ?? []);
+    const plain = served
+      .filter((one) => !versions.next.rules.encrypts({ host, ...one }));
+    for (const call of wrongCallsOf(host, versions, at).filter(counts)) {
+      const onPort = served.filter(({ port }) => port === call.port);
+      // The first backend only stands for the port's target.
+      const hasTraffic = onPort.some(({ entry, port }) => backendsOf(entry.spec, port).length > 1);
+      if (hasTraffic && call.isPlaintext) exposed.add(call.entry.addedBy);
+      for (const [change, awaited] of call.isNew ? causesOf(call, versions, pending) : []) {
+        const wait = waits.getOrInsertComputed(change, () => ({
+          awaited,
+          growingHosts: new Set(),
+          closedPorts: new Set(),
+          awaitsTls: false,
+        }));
+        if (change.kind === RULE) continue;
+        wait.awaitsTls ||= call.isPlaintext;
+        if (onPort.length === 0) wait.growingHosts.add(host);
+        for (const { port } of [...onPort, ...plain]) wait.closedPorts.add(port);
+      }
+    }
   }
+  for (const [change, wait] of waits) wait.awaitsTls &&= !exposed.has(change);
   return waits;
 }
 
 /**
- * A pending rule may be meant to take over from one with another host, as a wildcard does. Maps each
- * change that would end the TLS of a served call meanwhile to that of the pending rule.
+ * Maps each change that would send plaintext if it were made `first` to the change that must precede
+ * it. TLS that a backend does not expect is no obstacle here, because some edits have no other order.
  */
-export function findEarlyReplacements<Own extends Change>(
+export function findTlsOrder<Own extends Change>(
   changes: readonly Own[],
-  at: ServedTls<Own>,
-  isPending: (rule: Own) => boolean,
+  at: TlsDestination<Own>,
+  first: (change: Own) => boolean,
 ): Map<Own, Own> {
-  const early = new Map<Own, Own>();
-  const replacing = changes.filter((one) => one.before?.encrypts && !isPending(one));
-  if (replacing.length === 0) return early;
-  const rules = new PendingRules(changes, at, isPending);
-  const hosts = rules.awaitedHosts.union(new Set(replacing.flatMap(({ before }) => before!.hosts)));
-  const entries = changes.filter(({ kind }) => kind === SERVICE_ENTRY);
-  const changed = new Map(entries.map((one) => [one.name, one]));
-  const servedCallsOf = (host: string): PortCall[] =>
-    [...at.objectsFor?.(SERVICE_ENTRY, host) ?? []]
-      .filter(({ name, isForeign }) => !isForeign && !leaves(changed.get(name), host))
-      .flatMap((one) =>
-        callsOf(rules, one.name, referencesOf(one, one.spec as ReferringSpec, {}), [host])
-      );
-  for (const call of hosts.values().filter((host) => rules.mayAwait(host)).flatMap(servedCallsOf)) {
-    for (const change of rules.replacedFor(call)) {
-      const awaited = rules.awaitedBy(change, call);
-      if (awaited !== undefined) early.set(change, awaited);
-    }
-  }
-  return early;
+  const waits = findTlsWaits(changes, at, (one) => first(one) ? undefined : {}, isPlaintext);
+  return new Map(waits.entries().map(([change, { awaited }]) => [change, awaited]));
 }
 
-class PlaintextCalls<Own extends Change> {
-  readonly #at: ServedTls<Own>;
-  readonly #rules: PendingRules<Own>;
-  /** The changes of entries, by the hosts of their served versions. */
-  readonly #served = new Multimap<Own>();
-  /** The wanted versions of the hand-written WorkloadEntries that change. */
-  readonly #workloads = new Map<Own, TrafficObject>();
-  #selecting: readonly TrafficObject[] | undefined;
+export function isRule({ kind }: { readonly kind: string }): boolean {
+  return kind === RULE;
+}
 
-  constructor(changes: readonly Own[], at: ServedTls<Own>, rules: PendingRules<Own>) {
-    this.#at = at;
-    this.#rules = rules;
-    for (const change of changes.filter(({ kind }) => kind === SERVICE_ENTRY)) {
-      for (const host of change.before?.hosts ?? []) this.#served.add(host, change);
-    }
-    for (const change of changes) {
-      const workload = writtenWorkloadOf(change);
-      if (workload !== undefined) this.#workloads.set(change, workload);
-    }
-  }
+function isPlaintext(call: WrongCall): boolean {
+  return call.isPlaintext;
+}
 
-  waitOf(change: Own): TlsWait<Own> | undefined {
-    const { name, before, after } = change;
-    const retained = before ? [] : this.#at.retainedHostsOf?.(name) ?? [];
-    const hosts = after!.hosts.filter((host) => this.#rules.mayAwait(host));
-    const wanted = callsOf(this.#rules, name, after!, hosts);
-    const lacking = wanted.filter((call) => this.#awaitedBy(change, call));
-    const added = lacking
-      .find((call) => !retained.includes(call.host) && !this.#isPlaintextAlready(change, call));
-    if (added === undefined) return undefined;
+/** A wildcard's rule, or a hand-written WorkloadEntry, can concern any of the source's hosts. */
+function hostsToJudge<Own extends Change>(
+  changes: readonly Own[],
+  at: TlsDestination<Own>,
+): Set<string> {
+  const hostsOf = ({ before, after }: Own) => [...before?.hosts ?? [], ...after?.hosts ?? []];
+  const isWide = (change: Own): boolean =>
+    change.kind === RULE
+      ? hostsOf(change).some((host) => host.startsWith("*"))
+      : change.kind === WORKLOAD_ENTRY && !change.isGenerated;
+  return new Set([...changes.flatMap(hostsOf), ...changes.some(isWide) ? at.ownHosts() : []]);
+}
 
-    const served = [...new Set([change, ...hosts.flatMap((host) => [...this.#served.get(host)])])]
-      .flatMap((one) => one.before ? callsOf(this.#rules, one.name, one.before) : []);
-    const plain = served.filter((call) => !this.#rules.isEncrypted(call, "meanwhile"));
-    const grows = (host: string): boolean =>
-      !retained.includes(host) &&
-      after!.ports.some((port) => this.#predecessorsOf(change, host, port).length === 0);
-    return {
-      rule: this.#awaitedBy(change, added)!,
-      growingHosts: after!.hosts.filter(grows),
-      plainPorts: [...new Set(plain.map(({ port }) => port))],
-      isExposed: plain.some((call) => this.#awaitedBy(change, call)) ||
-        lacking.some(({ host }) => retained.includes(host)),
-    };
-  }
+/** Another owner's rule may go at any time, so a served call also keeps the TLS of its own rules. */
+function* wrongCallsOf<Own extends Change>(
+  host: string,
+  versions: HostVersions<Own>,
+  at: TlsDestination<Own>,
+): Generator<Call<Own>, void> {
+  const { served, next, wanted } = versions;
+  const calls = findWrongCalls(served, next, wanted);
+  if (!next.rules.all.some(({ isForeign }) => isForeign)) return yield* calls;
+  const shared = [...at.objectsFor(SERVICE_ENTRY, host)].filter(({ isForeign }) => isForeign)
+    .map(({ name, spec }) => calledEntryOf(name, spec));
+  yield* calls.filter((call) => !shared.some((entry) => isEncryptedIn(entry, call, next.rules)));
+  const ownOf = ({ entries, rules }: typeof next) => ({
+    entries: entries.filter(({ addedBy }) => addedBy === undefined),
+    rules: new RuleSet(rules.all.filter(({ isForeign }) => !isForeign)),
+  });
+  yield* findWrongCalls(ownOf(served), ownOf(next), ownOf(wanted))
+    .filter(({ entry, isPlaintext }) => isPlaintext && entry.keptFor !== undefined);
+}
 
-  /** A hand-written WorkloadEntry gets the calls of each served entry that selects it. */
-  waitOfWorkload(change: Own): TlsWait<Own> | undefined {
-    const workload = this.#workloads.get(change);
-    if (workload === undefined) return undefined;
-    this.#selecting ??= [...this.#at.selectingEntries?.() ?? []]
-      .filter(({ spec }) => spec.hosts?.some((host) => this.#rules.mayAwait(host.toLowerCase())));
-    for (const entry of this.#selecting.filter((one) => selects(one, workload))) {
-      const { name, spec } = entry;
-      const served = withSelected(name, spec, this.#at);
-      const rule = callsOf(this.#rules, name, referencesOf(entry, spec as ReferringSpec, {}))
-        .filter(({ port }) => dialsNewPort(served, { ports: workload.workloadPorts ?? {} }, [port]))
-        .map((call) => this.#awaitedBy(change, call)).find(Boolean);
-      if (rule !== undefined) return { rule, growingHosts: [], plainPorts: [], isExposed: true };
-    }
-    return undefined;
-  }
-
-  #awaitedBy(change: Own, call: PortCall): Own | undefined {
-    const rule = this.#rules.awaitedBy(change, call);
-    return rule && !this.#joinsEncryptedEntry(call) ? rule : undefined;
-  }
-
-  /** A shared host is served under its owner's entry, which may be in another namespace. */
-  #joinsEncryptedEntry({ host, caller, port }: PortCall): boolean {
-    // Most hosts have no other owner's rule, and the search for their entries costs far more.
-    if (!this.#rules.hasForeignRule(host)) return false;
-    return [...this.#at.objectsFor?.(SERVICE_ENTRY, host) ?? []]
-      .filter(({ isForeign }) => isForeign)
-      .map(({ name, spec }) => exportedOf(name, policiesOf(spec)))
-      .some((entry) =>
-        isVisibleTo(entry, caller) &&
-        this.#rules.callsOf(host, entry, [port])
-          .every((call) => this.#rules.isEncrypted(call, "meanwhile"))
-      );
-  }
-
-  #isPlaintextAlready(change: Own, call: PortCall): boolean {
-    const { host, caller, port } = call;
-    const plain = this.#predecessorsOf(change, host, port).filter(({ name, before }) =>
-      isVisibleTo(exportedOf(name, before!), caller) &&
-      !this.#rules.isEncrypted({ ...call, service: namespaceOf(name) }, "before")
+/**
+ * A shared host is served under its owner's entry, which may be in another namespace. The owner gets
+ * a new port only once most members have sent it, so until then any TLS of its rule is enough.
+ */
+function isEncryptedIn<Own>(
+  shared: HostEntry<Own>,
+  { caller, port, isPlaintext }: Call<Own>,
+  rules: HostVersions<Own>["next"]["rules"],
+): boolean {
+  if (!isPlaintext || !isVisibleTo(shared, caller.caller)) return false;
+  const ofShared = { ...caller, service: shared.namespace };
+  if (rules.encryptionOf(ofShared, port).size > 0) return true;
+  return !shared.spec.ports?.some(({ number }) => number === port) &&
+    rules.appliedTo(ofShared).some((one) =>
+      one.isForeign && one.hasTls && one.host === caller.host
     );
-    if (plain.length === 0) return false;
-    const at = this.#at;
-    const written = [...this.#workloads.values()];
-    const wanted = withSelected(change.name, at.wantedEntryOf?.(change) ?? {}, at, written);
-    const dialled = plain
-      .flatMap((one) =>
-        dialledPorts(withSelected(one.name, at.servedEntryOf?.(one) ?? {}, at), port)
-      );
-    return dialledPorts(wanted, port).every((one) => dialled.includes(one));
+}
+
+/** Returns the changes that would make a call wrong, each with the pending one that it lacks. */
+function causesOf<Own extends Change>(
+  { entry, caller, servedBy, isPlaintext }: Call<Own>,
+  { served, next, wanted }: HostVersions<Own>,
+  pending: Pending<Own>,
+): [Own, Own][] {
+  const rulesIn = (...versions: (typeof next)[]) =>
+    versions.flatMap(({ rules }) => rules.appliedTo(caller))
+      .toSorted((one, other) => Number(other.hasTls) - Number(one.hasTls));
+  const changesOf = (rules: ReturnType<typeof rulesIn>): Own[] =>
+    rules.flatMap(({ change }) => change ? [change] : []);
+  const pair = (change: Own, all: readonly (Own | undefined)[]): [Own, Own][] => {
+    const awaited = all.find((one) => one && pending(one) && isSameSource(change, one));
+    return awaited ? [[change, awaited]] : [];
+  };
+  const needed = changesOf(rulesIn(wanted, next));
+  if (servedBy?.namespace === entry.namespace) {
+    // The entry that selects such a WorkloadEntry has the same call, unless it gives that up.
+    if (entry.addedBy?.kind === WORKLOAD_ENTRY) return [];
+    return changesOf(rulesIn(served, next)).filter((rule) => !pending(rule))
+      .flatMap((rule) => pair(rule, [...needed, entry.keptFor]));
   }
-
-  /** Returns the changes whose served versions have a host and port. */
-  #predecessorsOf(change: Own, host: string, port: number): Own[] {
-    const all = change.kind === SERVICE_ENTRY ? [...this.#served.get(host)] : [change];
-    return all.filter(({ before }) => before!.ports.includes(port));
-  }
-}
-
-function callsOf<Own extends Change>(
-  rules: PendingRules<Own>,
-  name: string,
-  entry: References,
-  hosts: readonly string[] = entry.hosts,
-): PortCall[] {
-  return hosts.flatMap((host) => rules.callsOf(host, exportedOf(name, entry), entry.ports));
-}
-
-function exportedOf(name: string, { exportTo }: Pick<Exported, "exportTo">): Exported {
-  return { namespace: namespaceOf(name), exportTo };
-}
-
-function leaves(entry: ObjectChange | undefined, host: string): boolean {
-  return entry !== undefined && !entry.after?.hosts.includes(host);
+  // A call that someone else's rule encrypts may well work, as with the mesh's own mutual TLS.
+  const outdated = changesOf(rulesIn(next).filter(({ hasTls }) => hasTls));
+  return entry.addedBy ? pair(entry.addedBy, isPlaintext ? needed : outdated) : [];
 }

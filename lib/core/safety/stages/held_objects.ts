@@ -8,8 +8,8 @@ import type { Resource } from "../../../base/model/resource.ts";
 import { decodeObject } from "../../snapshot/decode_object.ts";
 import { hostsOfEntry } from "../../snapshot/entry_hosts.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../snapshot/instances.ts";
-import { dialsNewPort } from "../resolve/dialled_ports.ts";
 import { keepEntry } from "../resolve/kept_entry.ts";
+import { dialsNewPort } from "../tls/backends.ts";
 import { decodeAll } from "./edit.ts";
 import {
   keyOfObject,
@@ -24,11 +24,11 @@ import { callsBeyond, callsOf, type Encrypted } from "./tls_calls.ts";
 
 /**
  * Returns the served objects. A port whose calls must `wait` gets new endpoints only from the same
- * owner, and on the backend ports to which it sends plaintext already.
+ * owner, and on the backend ports that it dials already. Without `wait`, that holds for every port.
  */
 export function heldObjects(
   group: RelatedObjects,
-  wait: Encrypted,
+  wait: Encrypted | undefined,
   { changesOwner = false, filters = [] }: Pick<StageOptions, "changesOwner" | "filters">,
 ): StagedObject[] {
   const { wanted } = group;

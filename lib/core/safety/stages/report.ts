@@ -10,6 +10,7 @@ import { WAYPOINT_DRAIN_TIME } from "./stager.ts";
 export const TLS_STAYS = "the old TLS rule stays until no proxy needs it";
 
 const DESCRIPTIONS: Readonly<Record<Exclude<RunningStage["name"], "spare">, string>> = {
+  postpone: "the API server was unavailable, and requests would fail until istiod has caught up",
   encrypt: "the entry waits until proxies have its TLS rule",
   prepare: "the route waits until proxies have its subsets and endpoints",
   switch: "the route is being switched",

@@ -1,9 +1,9 @@
 /** The input and the result of a decision on the stages of an edit. */
 import type { SubsetName } from "../resolve/needs.ts";
+import type { LabelFilters } from "../tls/views.ts";
 import type { Surroundings } from "./edit.ts";
 import type { History, StageName } from "./next_stage.ts";
 import type { StagedObject } from "./objects.ts";
-import type { LabelFilters } from "./tls_views.ts";
 
 export interface StageOptions extends Surroundings, Pick<History, "areRulesFixed" | "hasEntry"> {
   readonly now: number;
@@ -41,7 +41,7 @@ export interface StageOptions extends Surroundings, Pick<History, "areRulesFixed
 
 export interface RunningStage {
   /** In `spare`, the edit is complete, and only TLS that no caller notices may differ. */
-  readonly name: StageName | "encrypt" | "release" | "spare";
+  readonly name: StageName | "postpone" | "encrypt" | "release" | "spare";
   /** The objects to serve in place of the wanted ones. */
   readonly objects: readonly StagedObject[];
   /** When a pause ends. Infinity if the stage only waits for its objects to be served. */
@@ -50,4 +50,6 @@ export interface RunningStage {
   readonly awaitsWaypoint?: boolean;
   /** Whether proxies may still lack TLS that is served, so that no other entry may be written. */
   readonly isTlsNew?: boolean;
+  /** Whether the edit encrypts to a plaintext backend for one pause, and so must not stop halfway. */
+  readonly failsCalls?: boolean | undefined;
 }

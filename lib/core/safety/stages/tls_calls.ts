@@ -1,12 +1,11 @@
 /** Lists the calls that a version of some ServiceEntries lets proxies make. */
 import { audienceOf } from "../../../base/model/audience.ts";
-import { namespaceOf } from "../../../base/model/resource.ts";
-import { targetOf } from "../../snapshot/endpoints.ts";
-import { dialledPorts } from "../resolve/dialled_ports.ts";
-import { decodeAll, entryHosts, type EntrySpec } from "./edit.ts";
+import { backendsOf } from "../tls/backends.ts";
+import type { RuleSet } from "../tls/rule_set.ts";
+import { type LabelFilters, viewKeyOf } from "../tls/views.ts";
+import { type CalledEntry, calledEntryOf } from "../tls/wrong_calls.ts";
+import { decodeAll } from "./edit.ts";
 import { RULE, type StagedObject } from "./objects.ts";
-import type { RuleSet } from "./tls_rules.ts";
-import { type LabelFilters, viewKeyOf } from "./tls_views.ts";
 
 /** A call of the port `number`. Each of its texts tells more calls apart than the one before. */
 export interface EntryCall {
@@ -25,44 +24,38 @@ export interface Encrypted {
   readonly notBy: RuleSet;
 }
 
+/** An entry with a selector gets all WorkloadEntries among the objects. */
+export function entriesIn(objects: readonly StagedObject[]): CalledEntry[] {
+  const { entries = [], workloads = [] } = decodeAll(objects.filter(({ kind }) => kind !== RULE)) ??
+    {};
+  return entries.map(({ resource, spec, labels }) => {
+    const endpoints = spec.workloadSelector ? workloads.map((one) => one.spec) : spec.endpoints;
+    return calledEntryOf(resource.name, { ...spec, endpoints }, labels);
+  });
+}
+
 export function callsOf(
   objects: readonly StagedObject[],
   filters: LabelFilters,
   only?: Encrypted,
 ): EntryCall[] {
-  const { entries = [], workloads = [] } = decodeAll(objects.filter(({ kind }) => kind !== RULE)) ??
-    {};
-  return entries.flatMap((entry) => {
-    const { spec } = entry;
-    const backends = spec.workloadSelector ? workloads.map((one) => one.spec) : spec.endpoints;
-    return portsOf(entry, filters, only).flatMap(({ port, number }) =>
-      // Without endpoints, proxies dial the host's own name or the request's address.
-      (backends.length > 0 ? backends : [{ address: `${spec.resolution}` }]).map((backend) => {
-        const dialled = `${port} ${dialledPorts({ ...spec, endpoints: [backend] }, number)}`;
-        return { number, port, dialled, backend: `${dialled} ${backend.address}` };
-      })
+  return entriesIn(objects).flatMap((entry) => {
+    const callers = `${entry.namespace} ${audienceOf(entry)} ${viewKeyOf(entry.labels!, filters)}`;
+    const numbers = entry.spec.ports!.map(({ number = 0 }) => number);
+    return entry.hosts.flatMap((host) =>
+      numbers
+        .filter((port) =>
+          only?.by.encryptsMoreThan(only.notBy, { host, entry, port }, filters) ?? true
+        )
+        .flatMap((number) => {
+          const backends = backendsOf(entry.spec, number);
+          const port = `${callers} ${host} ${backends[0]!.id}`;
+          return backends.map(({ dialled, id }) => (
+            { number, port, dialled: `${port} ${dialled}`, backend: `${port} ${id}` }
+          ));
+        })
     );
   });
-}
-
-function portsOf(
-  entry: EntrySpec,
-  filters: LabelFilters,
-  only?: Encrypted,
-): { port: string; number: number }[] {
-  const { resource, labels, spec: { ports, exportTo } } = entry;
-  const audience = { namespace: namespaceOf(resource.name), exportTo, labels };
-  const callers = `${audience.namespace} ${audienceOf(audience)} ${viewKeyOf(labels, filters)}`;
-  return entryHosts(entry).flatMap((host) =>
-    ports.filter(({ number }) =>
-      only?.by.encryptsMoreThan(only.notBy, { host, entry: audience, port: number }, filters) ??
-        true
-    )
-      .map((port) => ({
-        port: `${callers} ${host} ${port.number}:${targetOf(port)}`,
-        number: port.number,
-      }))
-  );
 }
 
 /** Returns those of `calls` that `objects` lack, as far as `detail` tells them apart. */

@@ -1,149 +1,42 @@
 /**
  * While an edit changes TLS, proxies may combine the entries of one version with the
- * DestinationRules of another. This file tells which calls a version's rules encrypt, and makes them
- * encrypt those of the other version too.
+ * DestinationRules of another. This file makes the rules of one version encrypt the calls of the
+ * other too.
  */
-import { type Exported, isVisibleTo } from "../../../base/model/audience.ts";
+import { isVisibleTo } from "../../../base/model/audience.ts";
 import { makesCallersEncrypt, type TlsRule } from "../../../base/model/rule_tls.ts";
 import { cachedByIdentity } from "../../../base/util/cached_by_identity.ts";
-import { canonicalJson } from "../../../base/util/canonical_json.ts";
 import type { Resource } from "../../../base/model/resource.ts";
-import type { StringMap } from "../../../base/wire/messages.ts";
-import {
-  appliedAmong,
-  type Call,
-  distinctCallers,
-  type ScopedRule,
-} from "../../convert/analysis/applied_rules.ts";
 import { coveringHosts } from "../../convert/analysis/visibility_index.ts";
 import { decodeObject, NO_SPEC } from "../../snapshot/decode_object.ts";
-import {
-  allPoliciesAt,
-  encrypts,
-  policiesOf,
-  type RulePolicies,
-  scoped,
-} from "../rule_policies.ts";
+import { type Caller, callersOf, type Rule, ruleOf, RuleSet } from "../tls/rule_set.ts";
+import { type LabelFilters, viewKeyOf } from "../tls/views.ts";
 import { decodeEntries, entryHosts, type RuleSpec } from "./edit.ts";
 import { encode } from "./encode.ts";
 import { RULE, type StagedObject, temporaryName } from "./objects.ts";
 import type { StageOptions } from "./running_stage.ts";
 import { withTlsOfRule } from "./tls_policies.ts";
-import { type LabelFilters, type View, viewKeyOf, viewsOf } from "./tls_views.ts";
 
-interface Rule extends ScopedRule, RulePolicies {
+interface StagedRule extends Rule {
   readonly origin: RuleSpec;
-  /** The `workloadSelector` as text, or "" without one. */
-  readonly selector: string;
-  readonly hasTls: boolean;
-}
-
-/** The workloads of a namespace that one `selector` selects. With "", those that none selects. */
-interface Caller extends Call {
-  readonly selector: string;
-  /** The objects that their istiod has. */
-  readonly view: View;
-}
-
-/** An entry, or any of a namespace if it has no `labels`. */
-interface CalledEntry extends Exported {
-  readonly labels?: StringMap;
 }
 
 type UnionOptions = Pick<StageOptions, "isFixedRule" | "filters">;
 
-const readRule = cachedByIdentity((resource: Resource): readonly Rule[] => {
+const readRule = cachedByIdentity((resource: Resource): readonly StagedRule[] => {
   const origin = { resource, ...decodeObject(RULE, resource) } as RuleSpec;
-  const { spec } = origin;
-  if (spec === NO_SPEC) return [];
-  const selector = spec.workloadSelector ? canonicalJson(spec.workloadSelector) : "";
-  const hasTls = makesCallersEncrypt(spec as TlsRule);
-  const rule = { ...policiesOf(spec), origin, selector, hasTls };
-  return [scoped(rule, resource.name, spec.host.toLowerCase())];
+  if (origin.spec === NO_SPEC) return [];
+  return [{ ...ruleOf(resource.name, origin.spec as TlsRule, origin.labels), origin }];
 });
 
-function rulesIn(objects: readonly StagedObject[]): Rule[] {
-  return objects.flatMap(({ kind, resource }) => kind === RULE ? readRule(resource) : []);
-}
-
-export function isTlsRule(object: StagedObject): boolean {
-  return rulesIn([object]).some(({ hasTls }) => hasTls);
-}
-
-/** The DestinationRules among some objects. */
-export class RuleSet {
-  readonly #byHost: Map<string, Rule[]>;
-
-  constructor(objects: readonly StagedObject[]) {
-    this.#byHost = Map.groupBy(rulesIn(objects), ({ host }) => host);
-  }
-
-  get all(): Rule[] {
-    return [...this.#byHost.values()].flat();
-  }
-
-  /** Whether these rules encrypt a call of an entry's host and port that `others` do not. */
-  encryptsMoreThan(
-    others: RuleSet,
-    { host, entry, port }: { host: string; entry: CalledEntry; port: number },
-    filters: LabelFilters,
-  ): boolean {
-    return callersOf(host, entry, [...this.covering(host), ...others.covering(host)], filters)
-      .some((caller) => {
-        const theirs = others.#encryptedSubsets(caller, port);
-        return !theirs.has("") && !this.#encryptedSubsets(caller, port).isSubsetOf(theirs);
-      });
-  }
-
-  covering(host: string): Rule[] {
-    return [...coveringHosts(host)].flatMap((pattern) => this.#byHost.get(pattern) ?? []);
-  }
-
-  appliedTo(caller: Caller): Rule[] {
-    const candidates = this.covering(caller.host)
-      .filter(({ origin }) => caller.view(origin.labels))
-      .filter(({ selector }) => selector === "" || selector === caller.selector);
-    const applied = appliedAmong(caller, candidates);
-    const selective = applied.filter(({ isSelective }) => isSelective);
-    return selective.length > 0 ? selective : applied;
-  }
-
-  /** Adds a rule, in place of one with its name and host. */
-  put({ resource }: StagedObject): void {
-    const [rule] = readRule(resource) as [Rule];
-    const others = (this.#byHost.get(rule.host) ?? [])
-      .filter(({ origin }) => origin.resource.name !== resource.name);
-    this.#byHost.set(rule.host, [...others, rule]);
-  }
-
-  /** Returns the names of the subsets with TLS. "" stands for the host itself. */
-  #encryptedSubsets(caller: Caller, port: number): Set<string> {
-    return new Set(
-      this.appliedTo(caller).flatMap((rule) => {
-        const names = ["", ...rule.origin.spec.subsets.map(({ name }) => name)];
-        return allPoliciesAt(rule, port).flatMap((policy, at) =>
-          encrypts(policy) ? names[at]! : []
-        );
-      }),
-    );
-  }
-}
-
-function callersOf(
-  host: string,
-  entry: CalledEntry,
-  rules: readonly Rule[],
-  filters: LabelFilters,
-): Caller[] {
-  const { namespace: service, labels } = entry;
-  const views = viewsOf([labels ?? {}, ...rules.map(({ origin }) => origin.labels)], filters)
-    .filter((view) => labels === undefined || view(labels));
-  const selectors = [...new Set(["", ...rules.map(({ selector }) => selector)])];
-  return distinctCallers(entry, rules).flatMap((caller) =>
-    selectors.flatMap((selector) =>
-      views.map((view) => ({ host, service, caller, selector, view }))
-    )
+export function rulesIn(objects: readonly StagedObject[]): RuleSet<StagedRule> {
+  return new RuleSet(
+    objects.flatMap(({ kind, resource }) => kind === RULE ? readRule(resource) : []),
   );
+}
+
+export function isTlsRule({ kind, resource }: StagedObject): boolean {
+  return kind === RULE && readRule(resource).some(({ hasTls }) => hasTls);
 }
 
 /**
@@ -157,8 +50,8 @@ export function withTlsOf(
   others: readonly StagedObject[],
   options: UnionOptions,
 ): readonly StagedObject[] {
-  const own = new RuleSet(objects);
-  const theirs = new RuleSet(others);
+  const own = rulesIn(objects);
+  const theirs = rulesIn(others);
   const before = new Set(own.all);
   const union = new Union(own, theirs, objects, options);
   const { filters = [] } = options;
@@ -188,7 +81,7 @@ function declaredIn(objects: readonly StagedObject[]): Set<string> {
 }
 
 class Union {
-  readonly #own: RuleSet;
+  readonly #own: RuleSet<StagedRule>;
   /** The versions of the other side's rules. */
   readonly #theirs: ReadonlySet<string>;
   readonly #names: Set<string>;
@@ -197,8 +90,8 @@ class Union {
   readonly #filters: LabelFilters;
 
   constructor(
-    own: RuleSet,
-    theirs: RuleSet,
+    own: RuleSet<StagedRule>,
+    theirs: RuleSet<StagedRule>,
     objects: readonly StagedObject[],
     { isFixedRule = () => false, filters = [] }: UnionOptions,
   ) {
@@ -211,18 +104,18 @@ class Union {
   }
 
   /** Gives a caller the TLS that it gets from the other side's `rule`. */
-  include(rule: Rule, caller: Caller): void {
+  include(rule: StagedRule, caller: Caller): void {
     const applied = this.#own.appliedTo(caller);
     if (applied.length > 0 && this.#lacking(rule, applied).length === 0) return;
-    const hasScope = (one: Rule): boolean =>
+    const hasScope = (one: StagedRule): boolean =>
       one.namespace === rule.namespace && one.host === rule.host &&
       one.selector === rule.selector && isVisibleTo(one, caller.caller) &&
       caller.view(one.origin.labels);
-    const isFree = ({ origin }: Rule): boolean => !this.#isFixed(origin.resource.name);
+    const isFree = ({ origin }: StagedRule): boolean => !this.#isFixed(origin.resource.name);
     const peers = this.#own.covering(rule.host).filter(hasScope);
     if (isFree(rule) ? !peers.some(isFree) : peers.length === 0) this.#add(rule, applied);
     for (const { origin } of this.#lacking(rule, this.#own.appliedTo(caller).filter(isFree))) {
-      this.#own.put(encode(RULE, origin, withTlsOfRule(origin.spec, rule.origin.spec)));
+      this.#put(encode(RULE, origin, withTlsOfRule(origin.spec, rule.origin.spec)));
     }
   }
 
@@ -230,15 +123,16 @@ class Union {
    * Istio keeps only one policy of the rules that it merges, so each policy needs the TLS, and a rule
    * without one must not get one. A rule that both sides have beside an encrypting one is meant so.
    */
-  #lacking(rule: Rule, applied: readonly Rule[]): Rule[] {
-    const lacks = ({ origin: { spec } }: Rule) => withTlsOfRule(spec, rule.origin.spec) !== spec;
+  #lacking(rule: StagedRule, applied: readonly StagedRule[]): StagedRule[] {
+    const lacks = ({ origin: { spec } }: StagedRule) =>
+      withTlsOfRule(spec, rule.origin.spec) !== spec;
     const withPolicy = applied.filter(({ trafficPolicy, hasTls }) => trafficPolicy || hasTls);
     const lacking = (withPolicy.length > 0 ? withPolicy : applied.slice(0, 1)).filter(lacks);
     if (applied.every(lacks)) return lacking;
     return lacking.filter(({ origin }) => !this.#theirs.has(origin.resource.version));
   }
 
-  #add({ origin, host, exportTo }: Rule, hidden: readonly Rule[]): void {
+  #add({ origin, host, exportTo }: StagedRule, hidden: readonly StagedRule[]): void {
     const { name: own } = origin.resource;
     const views = viewKeyOf(origin.labels, this.#filters);
     const scope = [host, ...exportTo, ...views === "" ? [] : [views]];
@@ -246,11 +140,15 @@ class Union {
     while (this.#isFixed(name)) name = temporaryName(own, [name]);
     this.#names.add(name);
     const spec = this.#declared.has(host) ? this.#besideEntry(origin.spec, hidden) : origin.spec;
-    this.#own.put(encode(RULE, origin, spec, { name }));
+    this.#put(encode(RULE, origin, spec, { name }));
+  }
+
+  #put({ resource }: StagedObject): void {
+    this.#own.put(readRule(resource)[0]!);
   }
 
   /** A rule for a host in use brings only its TLS. Its callers keep their subsets and settings. */
-  #besideEntry(added: RuleSpec["spec"], hidden: readonly Rule[]): RuleSpec["spec"] {
+  #besideEntry(added: RuleSpec["spec"], hidden: readonly StagedRule[]): RuleSpec["spec"] {
     const { trafficPolicy: _, ...scope } = added;
     const host = added.host.toLowerCase();
     const peers = this.#own.covering(host).filter((one) => one.host === host && !one.isSelective);

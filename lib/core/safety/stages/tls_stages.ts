@@ -6,8 +6,13 @@
  * 2. The entries change, with the stages of their routes. The rules keep their old TLS too.
  * 3. One pause after the old calls have gone, the rules lose that TLS.
  *
+ * If a port changes its backend together with its TLS, one of those pauses fails its calls. Such an
+ * edit does not begin during a recovery, which would prolong that pause.
+ *
  * This remembers when each pause began, and has no clock.
  */
+import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
+import { findWrongCalls } from "../tls/wrong_calls.ts";
 import { heldObjects } from "./held_objects.ts";
 import {
   keyOfObject,
@@ -18,8 +23,8 @@ import {
   versionOf,
 } from "./objects.ts";
 import type { RunningStage, StageOptions } from "./running_stage.ts";
-import { callsBeyond, callsOf, type EntryCall } from "./tls_calls.ts";
-import { isTlsRule, RuleSet, withTlsOf } from "./tls_rules.ts";
+import { callsBeyond, callsOf, entriesIn, type EntryCall } from "./tls_calls.ts";
+import { isTlsRule, rulesIn, withTlsOf } from "./tls_rules.ts";
 
 /** How much longer the TLS of a removed host or port may stay, in milliseconds. */
 export const SPARE_TIME = 60_000;
@@ -49,6 +54,7 @@ interface Memory {
   readonly loss?: Loss | undefined;
   /** Set while the stages of routes have yet to learn of it. */
   readonly isResumed?: boolean | undefined;
+  readonly failsCalls?: boolean | undefined;
   readonly objects?: readonly StagedObject[];
 }
 
@@ -95,17 +101,23 @@ export class TlsStages {
       const objects = reusing(ownOf(stage.objects), [...served, ...known.objects ?? []]);
       const kept = { ...memory, objects };
       for (const host of group.hosts) this.#byHost.set(host, kept);
-      return { ...stage, objects };
+      return { ...stage, objects, failsCalls: memory.failsCalls };
     };
 
     const recent = known.gain && endOf(known.gain.servedAt) > now ? known.gain : undefined;
     const written = { ...versions, wanted: wanted.filter((one) => !options.isSatisfied?.(one)) };
+    const failsCalls = known.failsCalls || wouldFailCalls(written, options);
+    if (failsCalls && !known.failsCalls && recoversAt > now) {
+      const joining = wanted.filter((one) => options.isJoining?.(one));
+      const objects = [...heldObjects(written, undefined, options), ...joining];
+      return stageOf({ name: "postpone", objects, due: recoversAt }, { ...known, isResumed });
+    }
     const gain = gainOf(written, recent, options);
     const settlesAt = gain && endOf(gain.servedAt);
     const held = gain && firstStageOf(written, gain, options);
     if (held !== undefined) {
       const stage = { name: "encrypt", objects: held, due: settlesAt!, isTlsNew: true } as const;
-      return stageOf(stage, { gain, loss: known.loss, isResumed });
+      return stageOf(stage, { gain, loss: known.loss, isResumed, failsCalls });
     }
 
     const union = withTlsOf(wanted, served, options);
@@ -121,7 +133,8 @@ export class TlsStages {
     const stage = ofRoute ?? { name: isSpare ? "spare" : "release", objects, due: Infinity };
     const due = Math.min(stage.due, ...[settlesAt ?? now, endsAt].filter((time) => time > now));
     // The memory of a loss outlasts its pause, or that would start again until the rule is written.
-    return stageOf({ ...stage, due, isTlsNew: gain !== undefined }, { gain, loss });
+    const memory = { gain, loss, failsCalls: failsCalls && stage.name !== "spare" };
+    return stageOf({ ...stage, due, isTlsNew: gain !== undefined }, memory);
   }
 }
 
@@ -135,7 +148,24 @@ function joined(all: readonly Memory[]): Memory {
       : gains.flatMap(({ before }) => before!),
     servedAt: Math.max(...gains.map(({ servedAt }) => servedAt)),
   };
-  return { ...(gains.length > 0 && { gain }), isResumed: all.some((one) => one.isResumed) };
+  return {
+    ...(gains.length > 0 && { gain }),
+    isResumed: all.some((one) => one.isResumed),
+    failsCalls: all.some((one) => one.failsCalls),
+  };
+}
+
+/** Whether a call would get TLS that its backend does not expect, while both versions' TLS is served. */
+function wouldFailCalls(group: RelatedObjects, options: StageOptions): boolean {
+  const { served, wanted } = group;
+  if (!served.some(({ kind }) => kind === SERVICE_ENTRY)) return false;
+  const union = withTlsOf(wanted, served, options);
+  if (union === wanted && withTlsOf(served, wanted, options) === served) return false;
+  const before = { entries: entriesIn(served), rules: rulesIn(served) };
+  const after = { entries: entriesIn(wanted), rules: rulesIn(wanted) };
+  const entries = [...entriesIn(heldObjects(group, undefined, options)), ...after.entries];
+  return findWrongCalls(before, { entries, rules: rulesIn(union) }, after, options.filters)
+    .some(({ isNew, isPlaintext }) => isNew && !isPlaintext);
 }
 
 function gainOf(
@@ -160,14 +190,14 @@ function firstStageOf(
 ): readonly StagedObject[] | undefined {
   const { isJoining = () => false, isCreated = () => false, changesOwner, filters = [] } = options;
   const { served, wanted } = group;
-  const by = new RuleSet(wanted);
+  const by = rulesIn(wanted);
   const calls = callsOf(wanted.filter((one) => !isJoining(one) || isCreated(one)), filters, {
     by,
-    notBy: new RuleSet(before ?? []),
+    notBy: rulesIn(before ?? []),
   });
   const detail = changesOwner ? "backend" : before ? "dialled" : "port";
   if (callsBeyond(calls, served, detail, filters).length === 0) return undefined;
-  const held = heldObjects(group, { by, notBy: new RuleSet(before ?? served) }, options);
+  const held = heldObjects(group, { by, notBy: rulesIn(before ?? served) }, options);
   return withTlsOf([...held, ...wanted.filter(isJoining)], wanted, options);
 }
 
@@ -178,7 +208,7 @@ function lossOf(
 ): Loss {
   const rules = wanted.filter(({ kind }) => kind === RULE).map(versionOf).sort().join();
   const running = known?.rules === rules ? known : undefined;
-  const exposed = callsOf(served, filters, { by: new RuleSet(served), notBy: new RuleSet(wanted) });
+  const exposed = callsOf(served, filters, { by: rulesIn(served), notBy: rulesIn(wanted) });
   const earlier = running?.calls ?? exposed;
   const gone = new Set(callsBeyond(earlier, served, "backend", filters));
   const calls = earlier.filter((call) => !gone.has(call));
@@ -195,7 +225,7 @@ function isUnnoticed(
   { filters = [] }: StageOptions,
 ): boolean {
   const known = new Set(wanted.map(versionOf));
-  const further = new RuleSet(union.filter((one) => !known.has(versionOf(one))));
+  const further = rulesIn(union.filter((one) => !known.has(versionOf(one))));
   return !further.all.some(({ host }) => host.startsWith("*")) &&
-    callsOf(wanted, filters, { by: new RuleSet(union), notBy: new RuleSet(wanted) }).length === 0;
+    callsOf(wanted, filters, { by: rulesIn(union), notBy: rulesIn(wanted) }).length === 0;
 }

@@ -6,7 +6,7 @@ import { keyOf } from "../../../base/model/blocks.ts";
 import type { Resource } from "../../../base/model/resource.ts";
 import type { ServedRule } from "../../../core/safety/resolve/destination.ts";
 import { RULE } from "../../../core/safety/resolve/host_changes.ts";
-import { findTlsWaits } from "../../../core/safety/resolve/tls_waits.ts";
+import { findTlsOrder, isRule } from "../../../core/safety/resolve/tls_waits.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { portNumbersOf } from "../../../sources/hosts/definition.ts";
 import { hasTlsFor } from "../../../sources/hosts/shared_tls.ts";
@@ -41,7 +41,10 @@ export function findLackingRule(
   const entry = asNew(SERVICE_ENTRY, sent);
   const lasts = ({ name, isForeign }: ServedRule): boolean =>
     isForeign === true && !isUnwanted(name, shared, input);
-  const waits = findTlsWaits([entry, ...rules.map((rule) => asNew(RULE, rule))], {
+  const waits = findTlsOrder([entry, ...rules.map((rule) => asNew(RULE, rule))], {
+    servedOf: () => undefined,
+    workloadsOf: () => [],
+    ownHosts: () => [],
     rulesFor: (host) =>
       servedRulesFor(input.objects, ownerLabel(input.owner), host)
         .filter((rule) => isMember || lasts(rule)),
@@ -51,8 +54,8 @@ export function findLackingRule(
       spec: JSON.parse(shared.spec),
       isForeign: true,
     }],
-  }, () => true);
-  const rule = waits.get(entry)?.rule;
+  }, (one) => !isRule(one));
+  const rule = waits.get(entry);
   return rule && keyOf(rule);
 }
 

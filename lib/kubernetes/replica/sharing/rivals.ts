@@ -49,7 +49,7 @@ import { findBrokenRoutes, foreignObject, isWrittenRule } from "./lost_objects.t
 import { joinOffersOf, withoutYieldingEntries } from "./mutual_waits.ts";
 import { findRulesInStages, stageMarksOf } from "./owner_stages.ts";
 import { mayHaveRule, type Outlook } from "./rule_rights.ts";
-import { findSharedTls, marksOfLoneRules, tlsMarksOf } from "./shared_tls.ts";
+import { findExposedMembers, findSharedTls, marksOfLoneRules, tlsMarksOf } from "./shared_tls.ts";
 import { planRules, type RulePlan } from "./site_rules.ts";
 import { type Contenders, settleSuccession } from "./succession.ts";
 import { withUnfinishedPolicies } from "./unfinished_policies.ts";
@@ -133,7 +133,10 @@ export class SourceRivals implements Rivals {
       ...site ? rulesOfAbsentMembers(staying, input.objects, this.#options.sites) : [],
     ];
     const evictedBy = new Map([...plan.evictedBy ?? [], ...rules?.evictedBy ?? [], ...routes]);
-    const displaced = [...new Set([...plan.displaced, ...routes.keys(), ...ofAbsent])];
+    const exposed = site && findExposedMembers(plan, input, this.#options.followed);
+    const displaced = [
+      ...new Set([...plan.displaced, ...routes.keys(), ...ofAbsent, ...exposed?.workloads ?? []]),
+    ];
 
     // 3. Whatever would be deleted passes to a source that has it too.
     const evicted = [...evictedBy.keys(), ...ofAbsent, ...plan.displaced.filter(isPolicy)];
@@ -146,6 +149,7 @@ export class SourceRivals implements Rivals {
       ...plan,
       writes,
       waits: new Map([
+        ...exposed?.waits ?? [],
         ...findSharedTls({ writes, orphans: plan.orphans }, input, this.#options.followed),
         ...findInheritedTls({ writes, departures }, input, this.#options.followed),
       ]),

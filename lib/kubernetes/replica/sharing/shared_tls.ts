@@ -2,15 +2,17 @@
  * Applies `sources/hosts/shared_tls.ts` to a replica's plan. The cluster has only the owner's rules,
  * so each member lists in its Lease the ports that its own rules encrypt.
  */
-import { type BlockCause, keyOf } from "../../../base/model/blocks.ts";
+import { type BlockCause, keyOf, stagedCause } from "../../../base/model/blocks.ts";
 import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
+import { coveringHosts } from "../../../core/convert/analysis/visibility_index.ts";
 import { referencesOfResource } from "../../../core/safety/references.ts";
 import { RULE } from "../../../core/safety/resolve/host_changes.ts";
 import { findByHost } from "../../../core/safety/resolve/host_index.ts";
+import { readRule, RuleSet } from "../../../core/safety/tls/rule_set.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { hasTls } from "../../../core/safety/resolve/exposed_entries.ts";
 import { addsPortFor, findNeededTls, hasTlsFor } from "../../../sources/hosts/shared_tls.ts";
-import { withReferences } from "../../sink/live/cluster_change.ts";
+import { type ClusterChange, withReferences } from "../../sink/live/cluster_change.ts";
 import {
   isGone,
   type LiveObject,
@@ -19,6 +21,7 @@ import {
   summarizeDesired,
 } from "../../sink/live/objects.ts";
 import { SELECTOR_KEY } from "../../sink/live/spec_summary.ts";
+import { servedRulesFor } from "../../sink/order/cluster_destination.ts";
 import type { ClusterPlan, PlanInput } from "../../sink/plan/plan.ts";
 import { workloadsFor } from "../../sink/workloads/selection.ts";
 import { hostMark, tlsMark } from "../lease_offers.ts";
@@ -80,6 +83,62 @@ export function findSharedTls(
     for (const change of [live, ...entries]) waits.set(keyOf(change), cause);
   }
   return waits;
+}
+
+export interface ExposedMembers {
+  /** The WorkloadEntries to delete. */
+  readonly workloads: readonly LiveObject[];
+  /** By key, the cause of each entry whose write would select one of them. */
+  readonly waits: ReadonlyMap<string, BlockCause>;
+}
+
+const AWAITS_MEMBER = stagedCause(
+  "the endpoints of a disconnected site with TLS are removed first",
+);
+
+/**
+ * A member leaves a host that does not encrypt its calls, but only while it is connected. Finds the
+ * endpoints of the other members that need TLS, which neither a served nor a wanted rule gives them.
+ */
+export function findExposedMembers(
+  { owned, writes }: ClusterPlan,
+  input: PlanInput,
+  sites: OtherSites,
+): ExposedMembers {
+  const { objects, owner } = input;
+  const exposedIn = (change: ClusterChange): LiveObject[] => {
+    const id = (change.resource ? summarizeDesired(change.resource) : change.live!).selector
+      ?.[SELECTOR_KEY];
+    const namespace = namespaceOf(change.name);
+    const absent = (id === undefined ? [] : [...workloadsFor(objects, namespace, id)])
+      .filter((one) => ownerNameOf(one) !== owner)
+      .filter((one) => sites.siteFacts(ownerNameOf(one)!)?.isConnected === false);
+    if (absent.length === 0) return [];
+    const { before, after } = withReferences(change);
+    const { hosts, ports, exportTo } = after ?? before!;
+    const lacking = hosts.flatMap((host) => {
+      const patterns = [...coveringHosts(host)];
+      const versions = [
+        patterns.flatMap((one) => servedRulesFor(objects, undefined, one)),
+        patterns.flatMap((one) => sentFor(RULE, one, input)).flatMap(readRule),
+      ].map((rules) => new RuleSet(rules));
+      const entry = { namespace, exportTo };
+      return ports.filter((port) => !versions.some((one) => one.encrypts({ host, entry, port })))
+        .map((port) => tlsMark(host, port));
+    });
+    const marksOf = (one: LiveObject) => sites.siteFacts(ownerNameOf(one)!)?.offers?.marks;
+    return absent.filter((one) => lacking.some((mark) => marksOf(one)?.has(mark)));
+  };
+  // A member's plan counts the entry that it has joined among its own.
+  const served = owned.filter((one) => one.selector && objects.get(SERVICE_ENTRY, one.name) === one)
+    .flatMap((live) => exposedIn({ ...live, live }));
+  const selecting = writes.filter(({ kind }) => kind === SERVICE_ENTRY)
+    .map((write) => ({ key: keyOf(write), workloads: exposedIn(write) }))
+    .filter(({ workloads }) => workloads.length > 0);
+  return {
+    workloads: [...served, ...selecting.flatMap(({ workloads }) => workloads)],
+    waits: new Map(selecting.map(({ key }) => [key, AWAITS_MEMBER])),
+  };
 }
 
 /** Returns the other sites with endpoints in the source's entry for a host. */

@@ -263,7 +263,7 @@ function planDepartures(
       const workloads = workloadsOf(objects, live).filter(({ owner }) => owner === live.owner)
         .toArray();
       if (workloads.length === 0 && !isEmptied) staying.push(live);
-      else departures.set(live, { handedOver: [], workloads });
+      else departures.set(live, { handedOver: [], workloads, keepsEntry: isEmptied });
     } else if (kept.some(({ name }) => inherited.get(name) === live)) {
       // Otherwise the entry would be deleted at once, as the site may not write to its namespace.
       staying.push(live, ...inheritedRules(live, input));

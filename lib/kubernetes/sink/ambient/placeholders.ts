@@ -10,6 +10,10 @@ import type { Resource } from "../../../base/model/resource.ts";
 import { cachedByIdentity } from "../../../base/util/cached_by_identity.ts";
 import { decodeEntry } from "../../../base/wire/decode_entry.ts";
 import type { StringMap } from "../../../base/wire/messages.ts";
+import {
+  LACKS_TLS_ANNOTATION,
+  withoutBackends,
+} from "../../../core/safety/resolve/exposed_entries.ts";
 import { editEntry } from "../../../core/snapshot/endpoints.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { isGone, type LiveObject, ownerLabel, summarizeDesired } from "../live/objects.ts";
@@ -126,10 +130,11 @@ export function placeholderFor(
   return hasOldReport ? withMissingWaypoint(placeholder) : placeholder;
 }
 
-/** Whether a wanted entry is the placeholder of one that had endpoints. */
+/** Whether a wanted entry stands in for one that had endpoints, for lack of a waypoint or TLS rule. */
 export function stopsServing(entry: Resource): boolean {
   const { annotations } = summarizeDesired(entry);
-  return AWAITS_WAYPOINT_KEY in annotations && OUT_OF_SERVICE_ANNOTATION in annotations;
+  const isWaiting = AWAITS_WAYPOINT_KEY in annotations || LACKS_TLS_ANNOTATION in annotations;
+  return isWaiting && OUT_OF_SERVICE_ANNOTATION in annotations;
 }
 
 const ofNewEntry = cachedByIdentity((entry: Resource): Resource => placeholderOf(entry, {}));
@@ -146,12 +151,6 @@ const withMissingWaypoint = cachedByIdentity((placeholder: Resource): Resource =
   return editEntry(placeholder, { ...decoded, labels }, {});
 });
 
-/** With any other resolution, ztunnel would find a backend without endpoints. */
 function placeholderOf(entry: Resource, marks: StringMap): Resource {
-  const decoded = decodeEntry(entry);
-  if (decoded === undefined) return entry;
-  const annotations = { ...decoded.annotations, ...marks, [AWAITS_WAYPOINT_KEY]: "true" };
-  const { workloadSelector: _, ...rest } = decoded.entry;
-  const fields = { resolution: "STATIC", endpoints: [] } as const;
-  return editEntry(entry, { ...decoded, entry: rest, annotations }, fields);
+  return withoutBackends(entry, { ...marks, [AWAITS_WAYPOINT_KEY]: "true" });
 }

@@ -13,11 +13,7 @@ import { isMapping } from "../../../base/util/is_mapping.ts";
 import { intern, internValues } from "../../../base/util/intern.ts";
 import { bareHost, hostsOfRuleSpec } from "../../../base/model/full_host.ts";
 import { UNHEALTHY_LABEL } from "../../../base/model/shared_hosts.ts";
-import {
-  type EncryptedPorts,
-  encryptedPortsOf,
-  includesAnyPort,
-} from "../../../base/model/rule_tls.ts";
+import { encryptedPortsOf, includesAnyPort } from "../../../base/model/rule_tls.ts";
 import { type ClusterService, familyOf } from "../../../base/model/service_clash.ts";
 import { isPlaced } from "../../../core/safety/dns_placement.ts";
 
@@ -77,8 +73,6 @@ interface RuleSummary {
   readonly hasPriorities?: true;
   /** Set if it makes callers encrypt, on any port or subset. */
   readonly encrypts?: true;
-  /** Set with `encrypts`. */
-  readonly encryptedPorts?: EncryptedPorts;
 }
 
 type Spec = NonNullable<ApiObject["spec"]>;
@@ -176,7 +170,7 @@ function summarizeRule(spec: Spec): RuleSummary {
     ...(subsets.length > 0 && { subsets: subsets.map(({ name }) => intern(String(name))) }),
     ...(serverNames.length > 0 && { serverNames }),
     ...(hasPriorities(spec) && { hasPriorities: true }),
-    ...(includesAnyPort(encryptedPorts) && { encrypts: true, encryptedPorts }),
+    ...(includesAnyPort(encryptedPorts) && { encrypts: true }),
   };
 }
 

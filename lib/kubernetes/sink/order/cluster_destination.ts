@@ -16,11 +16,10 @@ import type {
   EndpointLimits,
   ServedRule,
 } from "../../../core/safety/resolve/destination.ts";
-import type { DiallingEntry } from "../../../core/safety/resolve/dialled_ports.ts";
 import { ROUTE } from "../../../core/safety/resolve/host_changes.ts";
-import type { Instance, TrafficObject } from "../../../core/safety/resolve/needs.ts";
+import type { TrafficObject } from "../../../core/safety/resolve/needs.ts";
 import type { Kept } from "../../../core/safety/resolve/resolve.ts";
-import { decodeObject } from "../../../core/snapshot/decode_object.ts";
+import { scoped } from "../../../core/safety/rule_policies.ts";
 import { outlineOfLive } from "../keys/outlines.ts";
 import { type ClusterChange, withReferences } from "../live/cluster_change.ts";
 import { ruleKey, splitKey, workloadsKey } from "../live/index_keys.ts";
@@ -113,21 +112,14 @@ export class ClusterDestination implements Destination<PlannedChange> {
     return servedRulesFor(this.#view.objects, this.#view.owner, host);
   }
 
-  servedEntryOf(change: PlannedChange): DiallingEntry {
-    return JSON.parse(this.#liveEntryOf(change).spec);
+  changesOwner(served: readonly PlannedChange[], wanted: PlannedChange): boolean {
+    return this.#takeovers?.takeoverOf(served, [wanted])?.changesOwner === true;
   }
 
-  wantedEntryOf(change: PlannedChange): DiallingEntry {
-    const { spec } = decodeObject(change.kind, this.sentOf(change)!);
-    if (!change.isGenerated) return spec;
-    return { ...JSON.parse(this.#liveEntryOf(change).spec), endpoints: [spec as Instance] };
-  }
-
-  selectingEntries(): Iterable<TrafficObject> {
+  ownHosts(): Iterable<string> {
     const { objects, owner } = this.#view;
-    const entries = objects.ofKind(SERVICE_ENTRY)
-      .filter(({ selector }) => selector !== undefined && selector[SELECTOR_KEY] === undefined);
-    return trafficObjectsOf(entries, owner).filter(({ isForeign }) => !isForeign);
+    const all = owner === undefined ? objects.ofKind(SERVICE_ENTRY) : objects.ownedBy(owner);
+    return Iterator.from(all).flatMap(({ hosts }) => hosts);
   }
 
   workloadsOf({ name, spec }: TrafficObject): Iterable<TrafficObject> {
@@ -184,10 +176,6 @@ export class ClusterDestination implements Destination<PlannedChange> {
     return entriesSelecting({ name, selectedAs }, this.#view.objects);
   }
 
-  #liveEntryOf({ isGenerated, step, live }: PlannedChange): LiveObject {
-    return isGenerated ? this.#entriesSelecting(step!).find(isReadable)! : live!;
-  }
-
   /** Retries the best list of endpoints. If it now fails differently, a partial list may pass. */
   #retryOf(change: PlannedChange): WriteStep | undefined {
     const [best, ...parts] = this.#refused.get(change) ?? [];
@@ -212,12 +200,14 @@ export function servedRulesFor(
   owner: string | undefined,
   host: string,
 ): ServedRule[] {
-  return [...objects.find(ruleKey(host))].filter((live) => !isGone(live)).map((live) => ({
-    ...outlineOfLive(live),
-    name: live.name,
-    encryptedPorts: live.rule?.encryptedPorts ?? NO_ENCRYPTED_PORTS,
-    isForeign: live.owner === undefined || live.owner !== (owner ?? live.owner),
-  }));
+  return [...objects.find(ruleKey(host))].filter((live) => !isGone(live)).map((live) => {
+    const { name, labels, rule } = live;
+    const outline = scoped(outlineOfLive(live), name, host);
+    // An outline lacks the selector, so each such rule counts as selecting workloads of its own.
+    const selector = outline.isSelective ? name : "";
+    const isForeign = live.owner === undefined || live.owner !== (owner ?? live.owner);
+    return { ...outline, name, labels, selector, hasTls: rule?.encrypts === true, isForeign };
+  });
 }
 
 const NO_WRITES: EndpointLimits = { mayAdd: () => false, mayWrite: () => false };
@@ -266,6 +256,12 @@ function* trafficObjectsOf(
     const spec = JSON.parse(live.spec);
     const labels = () => ({ ...spec.labels, ...withoutMarks(live.labels) });
     if (live.kind !== WORKLOAD_ENTRY) yield { ...object, spec };
-    else yield { ...object, spec: { labels: labels() }, workloadPorts: spec.ports };
+    else {
+      yield {
+        ...object,
+        spec: { address: spec.address, labels: labels() },
+        workloadPorts: spec.ports,
+      };
+    }
   }
 }

@@ -8,8 +8,7 @@ import { withClosedNote } from "../../../core/safety/closed_policies.ts";
 import type { Dependences } from "../../../core/safety/dependence.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { dependencesAmong, type Kept, resolve } from "../../../core/safety/resolve/resolve.ts";
-import { findTlsHolds } from "../../../core/safety/resolve/tls_holds.ts";
-import { findTlsWaits, type TlsWait } from "../../../core/safety/resolve/tls_waits.ts";
+import { findTlsOrder, isRule } from "../../../core/safety/resolve/tls_waits.ts";
 import { withReferences } from "../live/cluster_change.ts";
 import { VERSION_KEY } from "../live/objects.ts";
 import { ClusterDestination, type PlannedChange } from "./cluster_destination.ts";
@@ -39,7 +38,7 @@ interface Decision {
   /** The planned changes that wait, without those of generated WorkloadEntries. */
   readonly waiting: readonly PlannedChange[];
   /** The entries and endpoints whose TLS rule is not in the cluster yet, whether or not its write is blocked. */
-  readonly tlsWaits: ReadonlyMap<PlannedChange, TlsWait<PlannedChange>>;
+  readonly tlsWaits: ReadonlyMap<PlannedChange, PlannedChange>;
   /** The rules that end the TLS of a port that is still in the cluster, each with that entry. */
   readonly tlsHolds: ReadonlyMap<PlannedChange, PlannedChange>;
 }
@@ -62,6 +61,8 @@ export function resolveSteps(
   const cluster = new ClusterDestination(workloads, progress, takeovers);
   const changes: PlannedChange[] = all.map((one) => ({
     ...withReferences(one),
+    // An entry that only loses endpoints is not removed, so no blocked rule needs to delay that.
+    ...(one.step?.departure?.keepsEntry && { isTakeover: true }),
     source: takeovers?.mayHandOver(one) ? undefined : sourceOf?.(one),
   }));
   const dependences = dependencesAmong(changes);
@@ -78,8 +79,8 @@ export function resolveSteps(
     .map((step) => cluster.generated(step, failureOf(step, progress)));
   const kept = resolve([...changes, ...endpoints], cluster, dependences);
   const waiting = changes.filter((change) => kept.has(change));
-  const tlsWaits = findTlsWaits([...changes, ...endpoints], cluster, () => true);
-  const tlsHolds = findTlsHolds(changes, () => true);
+  const tlsWaits = findTlsOrder([...changes, ...endpoints], cluster, (one) => !isRule(one));
+  const tlsHolds = findTlsOrder(changes, cluster, isRule);
 
   // 2. A new entry that waits gets no WorkloadEntries. One that is refused inline may pass with them.
   const isEarly = (one: PlannedChange) => !one.cause || input.plan.waits?.has(keyOf(one));
@@ -90,11 +91,12 @@ export function resolveSteps(
   // 3. Turn the decision into steps and reports.
   const decision = { input, changes, dependences, kept, waiting, tlsWaits, tlsHolds };
   const { blocked, problems } = report(decision);
+  const updated = waiting.filter((change) => !followsRule(change, decision));
   return {
     steps: [
       ...passingSteps(decision),
       ...retriesOf(decision),
-      ...waiting.flatMap((change) => cluster.endpointSteps(change, kept.get(change)!)),
+      ...updated.flatMap((change) => cluster.endpointSteps(change, kept.get(change)!)),
       ...waiting.flatMap((change) => cluster.switchSteps(change, kept.get(change)!)),
     ],
     generated: withoutRetained(generated, decision),
@@ -118,7 +120,11 @@ function withJoins(
     return { ...entry, resource, live: undefined, cause: plan.waits?.get(keyOf(entry)) };
   }).map(withReferences);
   const cluster = new ClusterDestination(workloads, progress);
-  const waits = findTlsWaits([...planned.map(withReferences), ...joins], cluster, () => true);
+  const waits = findTlsOrder(
+    [...planned.map(withReferences), ...joins],
+    cluster,
+    (one) => !isRule(one),
+  );
   return [...planned, ...joins.filter((one) => one.cause || waits.has(one))];
 }
 
@@ -157,15 +163,22 @@ function passingSteps(decision: Decision): WriteStep[] {
   const renamedKinds = removesRule ? [SERVICE_ENTRY, ...RULE_KINDS] : [];
   const passing = changes.filter((change) => change.step && !kept.has(change));
   const losingTls = new Set(tlsHolds.values());
-  return passing.map((change) => {
+  return passing.flatMap((change) => {
     const { step, resource } = change;
     const isAtRisk = (other: PlannedChange): boolean =>
       (other.resource === undefined && renamedKinds.includes(other.kind)) ||
       (other.step !== undefined && positionOf(other.step) <= positionOf(step!));
     const isDryRun = resource !== undefined && !input.progress.tested.has(resource) &&
       (losingTls.has(change) || dependences.possibleDependentsOf(change).some(isAtRisk));
-    return { ...step!, isDryRun: step!.isDryRun ?? isDryRun };
+    const next = { ...step!, isDryRun: step!.isDryRun ?? isDryRun };
+    return next.isDryRun || !followsRule(change, decision) ? next : [];
   });
+}
+
+/** Whether a write of an entry or its endpoints needs a TLS rule that is about to be written. */
+function followsRule(change: PlannedChange, { tlsWaits, kept }: Decision): boolean {
+  const rule = tlsWaits.get(change);
+  return rule?.step?.resource !== undefined && !kept.has(rule);
 }
 
 /** A failed step that also waits for another is only tested, to learn when its own cause ends. */

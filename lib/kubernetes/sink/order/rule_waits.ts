@@ -5,14 +5,14 @@
  * waits. No I/O or clock.
  */
 import { keyOf, type ObjectName } from "../../../base/model/blocks.ts";
-import type { ObjectChange } from "../../../core/safety/dependence.ts";
 import { ROUTE, RULE } from "../../../core/safety/resolve/host_changes.ts";
 import { PAUSES } from "../../../core/safety/stages/stager.ts";
-import { findTlsWaits } from "../../../core/safety/resolve/tls_waits.ts";
+import { findTlsOrder, isRule } from "../../../core/safety/resolve/tls_waits.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { isUnserved } from "../judge/lost_hosts.ts";
-import { withReferences } from "../live/cluster_change.ts";
+import { type ClusterChange, withReferences } from "../live/cluster_change.ts";
 import { ruleKey } from "../live/index_keys.ts";
+import { resourceOfLive } from "../live/live_resources.ts";
 import type { ClusterView } from "./cluster_destination.ts";
 import { TimedWaits } from "./timed_waits.ts";
 import type { LiveRoutes } from "./live_routes.ts";
@@ -74,24 +74,34 @@ function takesVacatedHost({ resource }: Write, { objects, owner }: ClusterView):
 }
 
 /** Returns the entries for whose hosts the plan has a TLS rule that the owner has not written yet. */
-function lackingOwnTls(entries: readonly Write[], plan: ClusterPlan): Write[] {
+function lackingOwnTls(entries: readonly Write[], plan: ClusterPlan): ObjectName[] {
   if (entries.length === 0) return [];
   const unwritten = [...plan.writes, ...plan.refused].filter(({ kind }) => kind === RULE);
-  const rules = [...unwritten.map(withReferences), ...plan.copies.flatMap(asUnwritten)];
-  const noOthers = { rulesFor: () => [] };
-  const changes = entries.map(withReferences);
-  const waits = findTlsWaits([...changes, ...rules], noOthers, () => true);
-  return changes.filter((one) => waits.has(one));
+  const rules = [...unwritten, ...plan.copies.flatMap(asUnwritten)];
+  const waits = findTlsOrder(
+    [...entries, ...rules].map(withReferences),
+    ONLY_CHANGES,
+    (one) => !isRule(one),
+  );
+  return [...waits.keys()];
 }
+
+/** A cluster without any other objects. */
+const ONLY_CHANGES = {
+  servedOf: ({ live }: ClusterChange) => resourceOfLive(live!),
+  objectsFor: () => [],
+  workloadsOf: () => [],
+  rulesFor: () => [],
+  ownHosts: () => [],
+};
 
 /**
  * Another site's identical rule may be deleted with that site's entry, so it counts as a rule that
  * is still to be created. One with a wildcard host belongs to no entry.
  */
-function asUnwritten(copy: LiveObject): ObjectChange[] {
+function asUnwritten(copy: LiveObject): ClusterChange[] {
   if (!copy.rule?.encrypts || copy.rule.host.startsWith("*")) return [];
-  const { kind, name, before } = withReferences({ kind: copy.kind, name: copy.name, live: copy });
-  return [{ kind, name, before: undefined, after: before }];
+  return [{ kind: copy.kind, name: copy.name, live: undefined, resource: resourceOfLive(copy) }];
 }
 
 /** Returns the updates and deletions of DestinationRules. */

@@ -21,6 +21,8 @@ export interface Departure {
   readonly handedOver: readonly LiveObject[];
   /** The endpoints of the site that leaves. */
   readonly workloads: readonly LiveObject[];
+  /** Set if the site stays the owner of its entry, which only loses the site's endpoints. */
+  readonly keepsEntry?: boolean;
   /** Set if one object passes to a site with a copy of it. `spec` is a merge patch for the object. */
   readonly copy?: { readonly spec?: object };
   /** Whether the successor may have the object only once the site's other objects are deleted. */

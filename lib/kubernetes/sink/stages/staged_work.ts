@@ -51,6 +51,7 @@ export class StagedWork {
   readonly #stages: ClusterStages;
   readonly #stalled: StalledWrites;
   #goals: ReadonlyMap<string, Resource> = new Map();
+  #failsCalls = false;
 
   /** `pause` returns `push.stagePause` in milliseconds. */
   constructor(
@@ -67,6 +68,11 @@ export class StagedWork {
   /** By key, the wanted objects of the running stages. */
   get goals(): ReadonlyMap<string, Resource> {
     return this.#goals;
+  }
+
+  /** Whether requests would go on failing if the writes stopped now. */
+  get failsCalls(): boolean {
+    return this.#failsCalls;
   }
 
   /** Resolves with undefined if a stage has just ended, so that the caller must plan again. */
@@ -86,6 +92,9 @@ export class StagedWork {
       passing: () => direct.passing(),
     };
     const found = await this.#inSlices(this.#find(goal), signal);
+    // The last writes of an edit follow its last stage.
+    this.#failsCalls = found?.staged.some(({ stage }) => stage.failsCalls) ||
+      (this.#failsCalls && direct.ready().length > 0);
     if (found === undefined) return direct;
 
     const { staged, tests, collections, stagedHosts, free } = found;

@@ -12,6 +12,7 @@ import type { MergeController } from "../../merge/merge_controller.ts";
 import { LOCAL_PART } from "../../../core/publish/source_states.ts";
 import type { MeshNetwork } from "../../grants/mesh_network.ts";
 import { ObjectsBySource } from "../../../core/rollout/objects_by_source.ts";
+import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import type { Sources } from "../../ingest/sources.ts";
 import { type Snapshot, sourceOf } from "../../../core/snapshot/snapshot.ts";
 
@@ -59,6 +60,13 @@ export class UnionConflicts {
       othersFor: (kind, host) => merge.othersFor(source, kind, host),
       isServed: (kind, resource) => merge.isServed(source, kind, resource),
       hasOtherOwner: (kind, name) => merge.hasOtherOwner(source, kind, name),
+      servesAlone: ({ name }) =>
+        !Iterator.from(merge.hidden(source)).some((one) =>
+          one.kind === SERVICE_ENTRY && one.name === name
+        ) &&
+        !Iterator.from(merge.sharedEntries()).some(({ claims }) =>
+          claims.some((one) => one.source.name === source && one.resource.name === name)
+        ),
       joinedHosts: (entry) => merge.joinedHosts(source, entry),
       membersNeedTls: (host, port) =>
         merge.memberRulesOf(source, host).entries().some(([site, stored]) =>

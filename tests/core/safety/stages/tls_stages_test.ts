@@ -263,6 +263,23 @@ Deno.test("TLS stages: the pauses follow the recovery from an outage", () => {
   }
 });
 
+Deno.test("TLS stages: an edit that fails calls for a pause does not begin during a recovery", () => {
+  const versions = [[entry({ target: 8080 })], service()];
+  for (const [from, to] of [versions, versions.toReversed()]) {
+    const destination = new Destination(from);
+    destination.options = { recoversAt: 30_000 };
+    assertServes(destination.edit(to).wait(30_000 - 1), from);
+    assertServes(destination.wait(1 + PAUSE), to);
+    assertNoPlaintext(destination);
+  }
+});
+
+Deno.test("TLS stages: an entry without endpoints gets them one pause after its rule", () => {
+  const destination = new Destination([entry({ at: [] })]).edit(service()).wait(PAUSE - 1);
+  assertEquals(addressesIn(destination.served), []);
+  assertServes(destination.wait(1), service());
+});
+
 Deno.test("TLS stages: the rule of a removed host stays a minute more, until a caller would notice", () => {
   const removed = () => {
     const destination = new Destination(service());
