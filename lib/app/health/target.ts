@@ -3,22 +3,31 @@ import { formatHostPort } from "../../base/util/host_port.ts";
 import { checkedPortOf, isMysql, isUntyped } from "../../base/model/checked_port.ts";
 import { machinesHost } from "../../base/model/cluster_move.ts";
 import { type HealthCheck, isCheckable } from "../../base/model/health_check.ts";
-import { originatedOn, type ServerNames, serverNames } from "../../base/model/origination.ts";
-import type { Endpoint, Service } from "../../base/model/service.ts";
+import { listedNames, type ServerNames, serverNames } from "../../base/model/origination.ts";
+import { dialledPort } from "../../base/model/port_tls.ts";
+import type { Endpoint, Service, ServiceTls } from "../../base/model/service.ts";
 import { contentHash } from "../../base/wire/hash.ts";
+import { originatedOn } from "../../base/wire/traffic_policy.ts";
 import { drainedEndpoints } from "../../core/convert/drain.ts";
 
 export type ProxyVersion = "V1" | "V2";
 
 /** The facts by which a DestinationRule applies to the calls of one endpoint. */
 export interface ServiceCall {
-  readonly service: Pick<Service, "name" | "namespace" | "exportTo">;
+  readonly service: Pick<Service, "name" | "namespace" | "exportTo" | "subjectAltNames">;
   /** The hosts that lead to the endpoint. */
   readonly hosts: readonly string[];
   /** The number of the service's port. */
   readonly port: number;
   /** The labels of the endpoint. */
   readonly labels: Endpoint["labels"];
+}
+
+/** The names that a proxy sends and verifies. */
+export interface ProxyNames extends ServerNames {
+  readonly isVerified: boolean;
+  /** Set if the certificate needs only a trusted CA. */
+  readonly acceptsAnyName?: true;
 }
 
 /** One check of one address. */
@@ -33,8 +42,10 @@ export interface CheckTarget {
   readonly host?: string;
   /** The service's `subjectAltNames`, if the check uses TLS and there are any. */
   readonly subjectAltNames?: readonly string[];
-  /** The names that a proxy uses because of the service's `tls`. They replace the defaults above. */
-  readonly proxyNames?: ServerNames & { readonly isVerified: boolean };
+  /** The names that a proxy uses if it encrypts on the port. They replace the defaults above. */
+  readonly proxyNames?: ProxyNames;
+  /** Set if the check's TLS is that of a rule beside the service. See `proxied_targets.ts`. */
+  readonly followsRule?: true;
   /** Set for a plain TCP check of a port that the file gives to MySQL, or to no protocol. */
   readonly mysql?: "declared" | "possible";
   /** Absent for a port that callers do not use. It is no part of the key. */
@@ -95,7 +106,10 @@ export function targetOf(
 ): CheckTarget {
   const { name, namespace, exportTo, subjectAltNames } = service;
   const checked = checkedPortOf(check, service, overrides);
-  const { number: port, declared: named } = checked;
+  const { number: port } = checked;
+  // A check may name the number that an endpoint has for a port of the service.
+  const named = checked.declared ??
+    service.ports.find((one) => one.protocol !== "UDP" && dialledPort(one, overrides) === port);
   const { tls, interval, timeout, unhealthyAfter, healthyAfter } = check;
   const names = {
     ...(check.kind === "tcp" && tls === undefined ? {} : { host }),
@@ -104,11 +118,14 @@ export function targetOf(
   const proxyTls = tls && named && originatedOn(service, named);
   // For a wildcard, a proxy takes the name from the request.
   const called = service.hosts.includes(host) ? host : hostOfCheck(check) ?? service.hosts[0]!;
-  const proxyNames = proxyTls &&
-    { ...serverNames(service, proxyTls, called), isVerified: !proxyTls.insecureSkipVerify };
+  const proxyNames = proxyTls && {
+    ...serverNames(service, proxyTls, called),
+    isVerified: !proxyTls.insecureSkipVerify,
+    ...(service.tls === undefined && nameCheckOf(service, proxyTls, check)),
+  };
   const hosts = hostsLeadingTo(address, service);
   const call = named &&
-    { service: { name, namespace, exportTo }, hosts, port: named.number, labels };
+    { service: { name, namespace, exportTo, subjectAltNames }, hosts, port: named.number, labels };
   const options = [check.host, check.status, check.headers];
   const key = [
     formatHostPort(address, port),
@@ -132,6 +149,20 @@ export function targetOf(
   if (check.kind !== "tcp" || tls !== undefined) return target;
   if (isMysql(checked)) return { ...target, mysql: "declared" };
   return isUntyped(checked) ? { ...target, mysql: "possible" } : target;
+}
+
+/**
+ * Unless names are listed, a written policy makes Istio verify only the host of an HTTP request, and
+ * not even that if it has `sni`. A check must not withdraw an endpoint that proxies accept.
+ */
+export function nameCheckOf(
+  service: Pick<Service, "subjectAltNames">,
+  tls: ServiceTls,
+  { kind }: HealthCheck,
+): Pick<ProxyNames, "acceptsAnyName"> {
+  const isUnverified = listedNames(service, tls).length === 0 &&
+    (kind === "tcp" || tls.sni !== undefined);
+  return isUnverified ? { acceptsAnyName: true } : {};
 }
 
 function hostsLeadingTo(address: string, service: Service): readonly string[] {

@@ -24,6 +24,8 @@ export type HealthCheck = ProbeKind & CheckTiming & CheckRequest & {
   readonly port: string | number;
   /** Its paths are as written: unexpanded, and relative to the configuration folder. */
   readonly tls?: ClientTlsSettings;
+  /** Set for `tls: false`, with which the check stays in plaintext even where callers encrypt. */
+  readonly isPlaintext?: true;
   /** Set if the check chooses a database's primary, which is then the only endpoint served. */
   readonly primary?: true;
   /** Set beside `primary` for `primary: any`: every healthy member passes, and can be the primary. */

@@ -21,12 +21,11 @@ export function isOriginated(tls: ServiceTls | undefined): tls is ServiceTls {
   return tls?.mode === "SIMPLE" || tls?.mode === "MUTUAL";
 }
 
-/** Returns the settings with which a proxy encrypts on the port, if it does. */
-export function originatedOn(
-  { tls }: Pick<Service, "tls">,
-  { protocol }: ServicePort,
-): ServiceTls | undefined {
-  return isOriginated(tls) && !UNTOUCHED_PROTOCOLS.includes(protocol) ? tls : undefined;
+/** Whether a handshake with these settings needs a certificate or a CA besides the system's. */
+export function needsCredentials(tls: ServiceTls): boolean {
+  const { mode, caCertificates = "system", credentialName, caCertCredentialName } = tls;
+  return mode === "MUTUAL" || !SYSTEM_CA_FILES.includes(caCertificates) ||
+    (credentialName ?? caCertCredentialName) !== undefined;
 }
 
 /** Returns the files with which Pinnace makes the same handshake as a proxy. */

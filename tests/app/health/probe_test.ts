@@ -254,6 +254,27 @@ Deno.test("probe: with the service's `tls`, a check uses the names and CAs of a 
   assertEquals(names, ["web.test", "a.test", "c.test", "web.test"]);
 });
 
+Deno.test("probe: with the TLS of `trafficPolicy`, a check verifies a name only if a proxy does", async () => {
+  const authority = await Authority.create("ca");
+  await using folder = await TempFolder.create();
+  await folder.write("ca.crt", authority.cert);
+  await using server = await Server.start(await authority.issue({ names: "DNS:other.test" }));
+  server.respond = (socket) => socket.write(OK);
+  const probe = networkProbe(folder.path);
+  const ca = "caCertificates: ca.crt";
+  for (
+    const [tls, expected] of [
+      [ca, /^failed: .* not for web.test/],
+      [`${ca}, sni: a.test`, /^passed/],
+      [`${ca}, sni: a.test, subjectAltNames: [b.test]`, /^failed: .* not for b.test/],
+      ["sni: a.test", /^failed: .* does not trust/],
+    ] as const
+  ) {
+    const keys = `${SERVICE}\ntrafficPolicy: { tls: { mode: SIMPLE, ${tls} } }`;
+    assertMatch(await check(server.port, "http: /", { probe, keys, protocol: "HTTP" }), expected);
+  }
+});
+
 Deno.test("probe: a name fails only if it does not exist or all its addresses fail", async () => {
   await using pair = await socketPair(); // the port refuses connections over IPv4
   await using server = await Server.start(undefined, "::1", pair.far.localPort);

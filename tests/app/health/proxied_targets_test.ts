@@ -6,9 +6,10 @@ import { checkedEndpoints } from "../../../lib/app/health/target.ts";
 import { encodeResource } from "../../../lib/base/wire/encode_resource.ts";
 import { destinationRuleCodec } from "../../../lib/base/wire/messages.ts";
 import { convertService } from "../../../lib/core/convert/convert.ts";
+import { recordResource } from "../../../lib/core/config/services/records.ts";
 import { emptySnapshot } from "../../../lib/core/snapshot/snapshot.ts";
 import { loadKeys } from "../../core/config/services/load_service.ts";
-import { resource, SETTINGS } from "../../core/snapshot/snapshots.ts";
+import { SETTINGS } from "../../core/snapshot/snapshots.ts";
 import { until } from "../../interop/lib/wait.ts";
 import { flagsOf, ping } from "../cli/ping/rig.ts";
 import { quickLaunch, Running } from "../daemon/running.ts";
@@ -40,7 +41,10 @@ function snapshotOf(service, manifests: object[] = []) {
   return {
     ...empty,
     collections: new Map(empty.collections).set("DestinationRule", rules),
-    services: empty.services.patch([resource(`${namespace}/${name}`, "")], []),
+    services: empty.services.patch(
+      [recordResource(`${namespace}/${name}`, { file: "p.yaml", service })],
+      [],
+    ),
   };
 }
 
@@ -96,6 +100,57 @@ Deno.test("proxied targets: the newest snapshot with the service decides, and a 
   assertStrictEquals(proxied.of(target), copy);
   snapshots = [snapshotOf(service), withRule];
   assertEquals(proxied.of(target).proxyProtocol, undefined);
+});
+
+const SIMPLE = { tls: { mode: "SIMPLE" } };
+const OWN_CA = { tls: { mode: "SIMPLE", caCertificates: "/etc/own-ca.crt" } };
+const TCP_CHECK = { healthCheck: { tcp: true } };
+
+/** Returns for each endpoint "plain", or the CA that its check trusts. */
+function trustOf(keys: object, ...manifests: object[]): string {
+  const service = serviceWith({ hosts: ["a.corp.test"], ...keys });
+  const snapshot = snapshotOf(service, manifests);
+  const proxied = new ProxiedTargets(() => [snapshot]);
+  return checkedEndpoints(service).map(({ target }) => proxied.of(target).check.tls)
+    .map((tls) => tls === undefined ? "plain" : tls.files.ca ?? "system").join();
+}
+
+Deno.test("proxied targets: a check encrypts on the ports on which `trafficPolicy` does", () => {
+  const onPort = (number) => ({ portLevelSettings: [{ port: { number }, ...SIMPLE }] });
+  const ports = ["80:8080/HTTP", "81/HTTP"];
+  assertEquals(trustOf({ ports, trafficPolicy: onPort(80) }), "system");
+  assertEquals(trustOf({ ports, trafficPolicy: onPort(81) }), "plain");
+  assertEquals(trustOf({ trafficPolicy: OWN_CA }), "/etc/own-ca.crt");
+  assertEquals(trustOf({ trafficPolicy: SIMPLE, ...TCP_CHECK }), "system");
+  assertEquals(trustOf({ trafficPolicy: OWN_CA, ...TCP_CHECK }), "plain");
+  assertEquals(trustOf({ trafficPolicy: SIMPLE, healthCheck: { http: "/", tls: false } }), "plain");
+});
+
+Deno.test("proxied targets: a check encrypts where a manifest does, without opening its files", () => {
+  const endpoints = ["v1", "v2"]
+    .map((version, n) => ({ address: `10.0.0.${n}`, labels: { version } }));
+  const subsets = (trafficPolicy) => [{ name: "new", labels: { version: "v2" }, trafficPolicy }];
+  const disabled = subsets({ tls: { mode: "DISABLE" } });
+  assertEquals(trustOf({}, { host: "*.corp.test", trafficPolicy: SIMPLE }), "system");
+  assertEquals(trustOf({}, { trafficPolicy: OWN_CA }), "system");
+  assertEquals(trustOf(TCP_CHECK, { trafficPolicy: OWN_CA }), "plain");
+  assertEquals(trustOf({ endpoints }, { subsets: subsets(SIMPLE) }), "plain,system");
+  assertEquals(
+    trustOf({ endpoints }, { trafficPolicy: SIMPLE, subsets: disabled }),
+    "system,plain",
+  );
+  const byNumber = { ports: ["80/HTTP"], healthCheck: { http: "/", port: 9443 }, tls: true };
+  assertEquals(trustOf({ ...byNumber, endpoints: ["10.0.0.1:9443", "10.0.0.2"] }), "system,plain");
+});
+
+Deno.test("proxied targets: a wave's check keeps its TLS when the newest version leaves the port", () => {
+  const [old, newest] = ["80:9443/HTTP", "80:8080/HTTP"].map((one) =>
+    serviceWith({ ports: [one] })
+  );
+  const snapshots = [snapshotOf(newest), snapshotOf(old, [{ trafficPolicy: SIMPLE }])];
+  const proxied = new ProxiedTargets(() => snapshots);
+  const encrypts = (service) => "tls" in proxied.of(checkedEndpoints(service)[0].target).check;
+  assertEquals([encrypts(old), encrypts(newest)], [true, false]);
 });
 
 Deno.test("proxied targets: checks and ping follow a manifest that is added while they run", async () => {

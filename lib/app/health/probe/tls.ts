@@ -9,6 +9,7 @@ import {
   diagnoseServer,
   readClientTls,
   secureClient,
+  verifyServer,
 } from "../../../core/net/tls/client_tls.ts";
 import { TlsFilesError } from "../../../core/net/tls/tls_files.ts";
 import { type CheckTarget, hostOfCheck } from "../target.ts";
@@ -51,9 +52,10 @@ export class TlsCache {
       ...namesOf(target),
       protocol: check.kind === "tcp" ? "none" : protocol,
     };
-    const verifier = (ignoresCa = false): typeof diagnoseServer | undefined => {
+    const verifier = (ignoresCa = false): typeof verifyServer => {
       if (proxyNames?.isVerified === false) return acceptAny;
-      return ignoresCa ? diagnoseServer : undefined;
+      const verify = ignoresCa ? diagnoseServer : verifyServer;
+      return proxyNames?.acceptsAnyName ? withAnyName(verify) : verify;
     };
     return {
       start: (socket, signal, ignoresCa) =>
@@ -106,11 +108,11 @@ function isAlert(error: unknown): boolean {
   return /fatal alert/.test(errorMessage(error));
 }
 
-function failureOf(error: unknown, { proxyNames }: CheckTarget): ProbeFailure {
+function failureOf(error: unknown, { proxyNames, followsRule }: CheckTarget): ProbeFailure {
   if (!(error instanceof ConnectError)) return failed(errorMessage(error), "closed");
   const { code, detail, names } = error;
   // The error's own advice names the key of a sink.
-  const key = proxyNames === undefined ? "healthCheck.tls.ca" : "tls.caCertificates";
+  const key = proxyNames === undefined || followsRule ? "healthCheck.tls.ca" : "tls.caCertificates";
   const message = code === "unknownCa" ? `${detail}; name that CA in \`${key}\`` : error.message;
   return { ...failed(message, "tls"), handshake: { code, detail, names } };
 }
@@ -129,6 +131,14 @@ function namesOf(
   const otherNames = [address, ...proxyNames?.subjectAltNames ?? subjectAltNames];
   if (ownHost !== undefined && host !== undefined) otherNames.push(host);
   return { serverName: ownHost ?? host ?? address, otherNames };
+}
+
+/** A verifier compares the names last, so that fault hides no other. */
+function withAnyName(verify: typeof verifyServer): typeof verifyServer {
+  return (...handshake) =>
+    verify(...handshake).catch((error) => {
+      if (!(error instanceof ConnectError) || error.code !== "wrongName") throw error;
+    });
 }
 
 /** A proxy with `insecureSkipVerify` would use the endpoint, so the check must not withdraw it. */

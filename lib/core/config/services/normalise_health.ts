@@ -5,15 +5,15 @@ import { shorten } from "../../../base/model/describe.ts";
 import { type HealthCheck, isCheckable, type ProbeKind } from "../../../base/model/health_check.ts";
 import { isOpaque } from "../../../base/model/opaque_protocol.ts";
 import {
-  isOriginated,
   isServerName,
-  originatedOn,
+  needsCredentials,
   serverNames,
   tlsFilesOf,
 } from "../../../base/model/origination.ts";
 import type { Service, ServicePort } from "../../../base/model/service.ts";
 import type { HealthCheckSettings } from "../../../base/model/settings.ts";
 import type { Path } from "../../../base/util/value_path.ts";
+import { originatedOn, originatedPortsOf } from "../../../base/wire/traffic_policy.ts";
 import { type Problem, problem, warning } from "../problem.ts";
 import { type Environment, hasReference } from "../settings/expand.ts";
 import { toModel } from "../settings/fields.ts";
@@ -120,7 +120,7 @@ export function normaliseHealth(
   if (input === false || (input ?? defaults) === undefined) return UNCHECKED;
   const problems = input === undefined
     ? []
-    : checkHealthKeys(input, AT, environment, defaults, isOriginated(service.tls));
+    : checkHealthKeys(input, AT, environment, defaults, originatedPortsOf(service).length > 0);
   if (problems.some(({ severity }) => severity === "error")) return { problems };
   const own = toHealthSettings(input ?? {});
   const settings = combine(own, defaultsFor(service, defaults ?? {}));
@@ -275,7 +275,10 @@ function toCheck(
     : { kind: "tcp" };
   const needsTls = probe.kind !== "tcp" && (protocol === "HTTPS" || protocol === "TLS");
   const proxyTls = typeof port === "number" ? undefined : originatedOn(service, port);
-  const tls = settings.tls ?? (proxyTls && tlsFilesOf(proxyTls)) ??
+  // A TCP check sends nothing, so it does without the files of a policy, which are on the proxies.
+  const isSpared = probe.kind === "tcp" && service.tls === undefined && proxyTls !== undefined &&
+    needsCredentials(proxyTls);
+  const tls = settings.tls ?? (proxyTls && !isSpared ? tlsFilesOf(proxyTls) : undefined) ??
     (needsTls && healthTls.parse(true));
   const { host, status, headers = {} } = settings;
   const isRequest = probe.kind !== "tcp";
@@ -286,6 +289,7 @@ function toCheck(
     ...(isRequest && Object.keys(headers).length > 0 && { headers }),
     port: typeof port === "number" ? port : port.name,
     ...(tls === false ? {} : { tls }),
+    ...(settings.tls === false && { isPlaintext: true }),
     interval,
     timeout: Math.min(timeout, interval),
     unhealthyAfter: settings.unhealthyAfter ?? 3,

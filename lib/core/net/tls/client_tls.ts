@@ -213,7 +213,7 @@ function untrusted(code: ConnectCode, detail: string, options?: ConnectErrorOpti
 }
 
 /** Rejects with a {@link ConnectError} unless the server is trusted. */
-async function verifyServer(
+export async function verifyServer(
   secured: tls.TLSSocket,
   material: ClientTlsMaterial,
   signal: AbortSignal,

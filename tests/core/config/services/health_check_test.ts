@@ -28,7 +28,12 @@ Deno.test("healthCheck: the protocols select the port and TLS", () => {
       [all, "tcp: true, port: 443", { kind: "tcp", port: "https-443" }],
       [all, "grpc: true", { kind: "grpc", service: "", port: "grpc-90" }],
       [all, "http: /", { kind: "http", path: "/", port: "https-443", tls: SYSTEM_CAS }],
-      [all, "http: /, tls: false", { kind: "http", path: "/", port: "https-443" }],
+      [all, "http: /, tls: false", {
+        kind: "http",
+        path: "/",
+        port: "https-443",
+        isPlaintext: true,
+      }],
       ["[80]", "grpc: a.B", { kind: "grpc", service: "a.B", port: "tcp-80" }],
       ["[80/HTTP2]", "http: /", { kind: "http", path: "/", http2: true, port: "http2-80" }],
     ] as const
