@@ -60,6 +60,20 @@ export function canHaveVirtualIp(
   return resolution !== "NONE" && hosts.length > 0 && !hosts.some((host) => host.startsWith("*"));
 }
 
+interface Dialled {
+  readonly addresses: readonly string[];
+  readonly endpoints: readonly { readonly address: string }[];
+  readonly resolution: string | number;
+}
+
+/** Whether an entry lists an address at which only a proxy answers. */
+export function listsVirtualIp({ addresses, endpoints, resolution }: Dialled): boolean {
+  return resolution !== "NONE" &&
+    addresses.some((one) =>
+      !one.includes("/") && !endpoints.some(({ address }) => address === one)
+    );
+}
+
 interface Routing extends Pick<EntryOutline, "namespace" | "hosts"> {
   readonly ports: readonly Pick<ServicePort, "protocol">[];
 }

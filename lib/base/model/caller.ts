@@ -8,6 +8,10 @@ export const CONNECT_TIMEOUTS: Readonly<Record<Caller, number>> = {
   envoy: 5000,
 };
 
+/** The remedy for a sidecar that does not resolve a service's host to its virtual IP. */
+export const TURN_ON_DNS_CAPTURE =
+  'set ISTIO_META_DNS_CAPTURE: "true" in meshConfig.defaultConfig.proxyMetadata';
+
 /** The rules that report only what happens to some kind of caller. */
 export const CALLER_RULES: readonly string[] = [
   "pinnace/missing-https-port",

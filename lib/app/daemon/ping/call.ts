@@ -1,8 +1,9 @@
 /** Decides for `ping` which host an endpoint is called as, and with which TLS. Does no I/O. */
 import { matchesPattern } from "../../../base/util/pattern.ts";
+import { isPlainTcp, listsVirtualIp } from "../../../base/model/auto_address.ts";
 import { listedNames, serverNames, tlsFilesOf } from "../../../base/model/origination.ts";
 import { originatedBy } from "../../../base/model/rule_tls.ts";
-import type { Service, ServiceTls } from "../../../base/model/service.ts";
+import type { Service, ServicePort, ServiceTls } from "../../../base/model/service.ts";
 import type { ClientTlsSettings } from "../../../base/model/settings.ts";
 import { appliedToAnyCaller } from "../../../core/convert/analysis/applied_rules.ts";
 import type { TrafficObject } from "../../../core/safety/resolve/needs.ts";
@@ -91,6 +92,23 @@ export function callOf(endpoint: ServedEndpoint, delivered: Delivered, query: st
   if (rule === undefined || tls === undefined) return call;
   const needsPath = sendsConnect(rule);
   return { ...call, tls: { ...proxysHandshake(tls, host, delivered), needsPath } };
+}
+
+/**
+ * Whether a pod without DNS capture sends plaintext to a port that its proxy should encrypt. It gets
+ * the host's real address from DNS, and a sidecar takes TCP only at the service's virtual IP.
+ */
+export function leaksWithoutCapture(
+  host: string,
+  port: ServicePort,
+  delivered: Delivered,
+): boolean {
+  const { service } = delivered;
+  const isGenerated = host.includes(".svc.") ||
+    host.startsWith(`${service.name}.${service.namespace}.`);
+  if (isGenerated || !isPlainTcp(port) || !listsVirtualIp(service)) return false;
+  const rule = ruleOf(host, delivered);
+  return rule !== undefined && originatedBy(rule.spec, port.number) !== undefined;
 }
 
 /** Whether the proxy sends a CONNECT request first, which `ping` does not. */

@@ -19,6 +19,7 @@ import { availabilitySteps } from "../../../kubernetes/sink/mesh/availability.ts
 import { findObstacles, type MeshObstacle } from "../../../kubernetes/sink/mesh/obstacles.ts";
 import { withServiceWaypoint } from "../../../kubernetes/sink/mesh/service_waypoint.ts";
 import { waypointSteps } from "../../../kubernetes/sink/mesh/waypoints.ts";
+import { leaksWithoutCapture } from "./call.ts";
 import type { Delivered } from "./destination.ts";
 import { readKeys } from "./key_steps.ts";
 import { EVERY_OBJECT, listNamed, NarrowLists, type Selection } from "./narrow_lists.ts";
@@ -40,6 +41,7 @@ export async function meshSteps(
     hasAddress: addresses.length > 0,
     decidesTls: hasRule ||
       endpoints.some(({ hasSidecar, tunnel }) => hasSidecar || tunnel?.isInMesh),
+    leaksWithoutCapture: service.ports.some((port) => leaksWithoutCapture(host, port, delivered)),
     kindsWithoutExport: kindsWithoutExport(host, delivered),
   }));
   const use = {

@@ -9,6 +9,7 @@ import type { Service, ServicePort, ServiceTls } from "../../../base/model/servi
 import { covers } from "../../../base/model/wildcard.ts";
 import { isHttp, isTls } from "../../../core/convert/rules/protocols.ts";
 import type { TrafficObject } from "../../../core/safety/resolve/needs.ts";
+import { leaksWithoutCapture } from "./call.ts";
 import type { Delivered, PingDestination, ServedEndpoint } from "./destination.ts";
 import { moveOf } from "./move.ts";
 import { isForMesh, isUnset, servedRoutes } from "./served_routes.ts";
@@ -141,11 +142,12 @@ async function siblingsOf(own: Service, destination: PingDestination): Promise<D
 
 function targetOf(
   host: string,
-  { number: port, protocol }: ServicePort,
+  servicePort: ServicePort,
   delivered: Delivered,
   siblings: readonly Delivered[],
 ): ServedTarget {
   const { service } = delivered;
+  const { number: port, protocol } = servicePort;
   const routeType = isHttp(protocol) ? "http" : isTls(protocol) ? "tls" : "tcp";
   const rules = delivered.rules.filter(({ kind, name, spec }) =>
     kind === "DestinationRule" && namespaceOf(name) === service.namespace &&
@@ -177,6 +179,7 @@ function targetOf(
     subsets: [subsetOf("", {}, policy), ...subsets],
     routes: routesOf({ host, port, routeType }, delivered),
     sharedWith: shared.map(({ address }) => address),
+    ...(leaksWithoutCapture(host, servicePort, delivered) && { leaksWithoutCapture: true }),
   };
 }
 

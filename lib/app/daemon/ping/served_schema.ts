@@ -73,6 +73,8 @@ const targetSchema = z.object({
   routes: z.array(routeSchema).readonly(),
   /** The addresses that Pinnace's other services give to this host and port. */
   sharedWith: names,
+  /** Set if a pod without DNS capture bypasses its TLS. */
+  leaksWithoutCapture: z.boolean().optional(),
   /** With `toCluster`, whom this host leads to, and their part of the traffic. */
   share: z.object({ of: z.enum(["cluster", "machines"]), percent: z.number() }).optional(),
 });

@@ -2,6 +2,7 @@
 import { matchesPattern } from "../../../base/util/pattern.ts";
 import { listFirst } from "../../../base/util/text.ts";
 import { audienceOf, isVisibleTo } from "../../../base/model/audience.ts";
+import { TURN_ON_DNS_CAPTURE } from "../../../base/model/caller.ts";
 import type { StringMap } from "../../../base/wire/messages.ts";
 import { isFalse, isTrue, type Mesh, type MeshRule, type Revision, selects } from "./settings.ts";
 
@@ -13,6 +14,8 @@ export interface PlannedHost {
   readonly hasAddress: boolean;
   /** Whether it comes with a DestinationRule, or has backends that are in the mesh. */
   readonly decidesTls: boolean;
+  /** Set if a pod without DNS capture bypasses its TLS. */
+  readonly leaksWithoutCapture?: boolean;
   /** The kinds of its objects that leave `exportTo` to the mesh. */
   readonly kindsWithoutExport?: readonly string[];
 }
@@ -25,7 +28,7 @@ export interface MeshUse {
 }
 
 export interface MeshObstacle {
-  /** Set if every request is known to fail. Otherwise that depends on the caller. */
+  /** Set if every request is known to fail or to leak. Otherwise that depends on the caller. */
   readonly stopsAll?: boolean;
   /** Set if a caller's own proxy shows whether it holds for that caller. */
   readonly predicts?: "settings" | "visibility";
@@ -125,17 +128,24 @@ function ruleFor(
 
 /** Capture is a setting of the caller, which may have its own, another revision, or ambient mode. */
 function* checkDnsCapture(
-  { revisions }: Mesh,
+  { revisions, namespaceLabels }: Mesh,
   { hosts }: MeshUse,
 ): Iterable<MeshObstacle> {
   const lacking = revisions.filter((one) => !isTrue(one.proxyMetadata.ISTIO_META_DNS_CAPTURE));
   if (lacking.length === 0 || hosts.length === 0) return;
+  const leaking = hosts.filter(({ leaksWithoutCapture }) => leaksWithoutCapture);
+  const effect = leaking.length > 0
+    ? `bypass the TLS of ${hostsOf(leaking)}, and send plaintext to the address that DNS has`
+    : `resolve ${hostsOf(hosts)} only if the cluster's DNS does`;
   yield {
+    stopsAll: leaking.some(({ namespace }) =>
+      namespaceLabels.get(namespace)?.["istio.io/dataplane-mode"] !== "ambient"
+    ),
     predicts: "settings",
     detail: `DNS capture is off in ${listed(lacking.map(({ name }) => name))}, so sidecars ` +
-      `resolve ${hostsOf(hosts)} only if the cluster's DNS does; this concerns only sidecars`,
-    remedy: 'set ISTIO_META_DNS_CAPTURE: "true" in meshConfig.defaultConfig.proxyMetadata and ' +
-      "restart the clients, unless they have that setting or use ambient mode",
+      `${effect}; this concerns only sidecars`,
+    remedy: `${TURN_ON_DNS_CAPTURE} and restart the clients, unless they have that setting or ` +
+      "use ambient mode",
   };
 }
 

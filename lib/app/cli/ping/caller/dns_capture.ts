@@ -4,6 +4,7 @@
  * https://istio.io/latest/docs/ops/configuration/traffic-management/dns-proxy/
  */
 import * as z from "zod";
+import { TURN_ON_DNS_CAPTURE } from "../../../../base/model/caller.ts";
 import { listFirst } from "../../../../base/util/text.ts";
 import { failed, warning } from "../../../../core/plugin/diagnosis/step.ts";
 import { ApiError } from "../../../../kubernetes/api/errors.ts";
@@ -27,8 +28,7 @@ export type ServiceLookup = (namespace: string, name: string) => Promise<boolean
 
 const MAX_LISTED = 3;
 
-const REMEDY = 'set ISTIO_META_DNS_CAPTURE: "true" in meshConfig.defaultConfig.proxyMetadata, ' +
-  "unless it is there already, and restart the pod";
+const REMEDY = `${TURN_ON_DNS_CAPTURE}, unless it is there already, and restart the pod`;
 
 const serverInfoSchema = z.object({
   node: z.object({
@@ -69,8 +69,14 @@ export async function captureSteps(
   const hosts = [...new Set(service.targets.map(({ host }) => host.toLowerCase()))];
   if (hasCapture || hosts.length === 0) return [];
   const subject = `${keyOfPod(pod)} has a sidecar without DNS capture`;
+  const leaking = service.targets.find(({ leaksWithoutCapture }) => leaksWithoutCapture);
+  if (leaking !== undefined && !hasCalled(found)) {
+    const detail = `${subject}, so it bypasses the service, and sends plaintext to port ` +
+      `${leaking.port} of the address that DNS has for ${leaking.host}`;
+    return [{ ...failed(CALLER_STEP, detail, REMEDY), isFinal: true }];
+  }
   const unknown: string[] = [];
-  for (const host of needsName(service, found) ? hosts : []) {
+  for (const host of service.hasAddress || hasCalled(found) ? [] : hosts) {
     if (!await mayResolve(host, pod, domain, mayHaveService)) unknown.push(host);
   }
   if (unknown.length > 0) {
@@ -82,10 +88,10 @@ export async function captureSteps(
   return [warning(CALLER_STEP, detail, `if the name does not resolve in the pod, ${REMEDY}`)];
 }
 
-/** A pod needs no name if it calls a virtual IP, or has evidently found another way. */
-function needsName({ hasAddress }: ServedService, found: readonly ProxyTarget[]): boolean {
+/** A pod whose proxy has dialled an endpoint has evidently found a way to the service. */
+function hasCalled(found: readonly ProxyTarget[]): boolean {
   const hosts = found.flatMap(({ clusters }) => clusters).flatMap((cluster) => cluster.hosts);
-  return !hasAddress && totalsOf(hosts).uses === 0;
+  return totalsOf(hosts).uses > 0;
 }
 
 /** https://kubernetes.io/docs/concepts/services-networking/dns-pod-service/ */

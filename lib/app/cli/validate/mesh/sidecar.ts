@@ -6,6 +6,7 @@ import {
   hasAllocatedAddress,
   isPlainTcp,
 } from "../../../../base/model/auto_address.ts";
+import { TURN_ON_DNS_CAPTURE } from "../../../../base/model/caller.ts";
 import type { Finding } from "../../../../base/model/finding.ts";
 import type { DefaultSettings } from "../../../../base/model/settings.ts";
 import type { ReadConfig } from "../../read_config.ts";
@@ -14,7 +15,6 @@ import { checkRegistries, isManifest, place, type ValidatedEntry } from "./entri
 export const SIDECAR_PORT_RULE = "sidecar/captured-port";
 const DNS_RULE = "sidecar/dns-capture";
 const ONLY_SIDECARS = "this concerns only sidecars, not ambient mode";
-const CAPTURE = 'set ISTIO_META_DNS_CAPTURE: "true" in meshConfig.defaultConfig.proxyMetadata';
 
 /** Names that a cluster's DNS is unlikely to serve. */
 const MESH_ONLY_HOST =
@@ -30,7 +30,14 @@ export function sidecarFindings(read: ReadConfig, entries: readonly ValidatedEnt
   const supplied = checkRegistries(read, ({ url }, patterns) => {
     const message = `sidecars do not resolve the hosts of ${url} (${patterns.join(", ")}); ` +
       ONLY_SIDECARS;
-    return [warning(DNS_RULE, [], message, `${CAPTURE}, unless the cluster's DNS serves them`)];
+    return [
+      warning(
+        DNS_RULE,
+        [],
+        message,
+        `${TURN_ON_DNS_CAPTURE}, unless the cluster's DNS serves them`,
+      ),
+    ];
   });
   return [...local, ...supplied];
 }
@@ -47,7 +54,9 @@ function* checkNames(entry: ValidatedEntry, defaults: DefaultSettings): Iterable
   if (host === undefined) return;
   const to = addresses.length === 0 ? "" : ` to ${addresses[0]}`;
   const message = `sidecars do not resolve ${host}${to}; ${ONLY_SIDECARS}`;
-  const hint = isInDns ? CAPTURE : `${CAPTURE}, unless the cluster's DNS does`;
+  const hint = isInDns
+    ? TURN_ON_DNS_CAPTURE
+    : `${TURN_ON_DNS_CAPTURE}, unless the cluster's DNS does`;
   const severity = isAllocated || meshOnly !== undefined ? "warning" : "note";
   yield { severity, rule: DNS_RULE, path: ["hosts", hosts.indexOf(host)], message, hint };
 }
@@ -56,7 +65,9 @@ function* checkPorts(entry: ValidatedEntry): Iterable<Problem> {
   if (!isManifest(entry.owner)) return; // a service has an address, or has declined one
   // With resolution NONE, a captured connection still goes where it was meant to.
   if (entry.addresses.length > 0 || entry.resolution === "NONE") return;
-  const hint = canHaveVirtualIp(entry) ? `set \`addresses\`, or ${CAPTURE}` : "set `addresses`";
+  const hint = canHaveVirtualIp(entry)
+    ? `set \`addresses\`, or ${TURN_ON_DNS_CAPTURE}`
+    : "set `addresses`";
   for (const [index, port] of entry.ports.entries()) {
     if (!isPlainTcp(port)) continue;
     const message =
