@@ -103,6 +103,8 @@ export interface AnalysisFinding {
 
 /** The keys of a service that leave no mark on its generated ServiceEntry. */
 export interface ServiceTraits extends Pick<TlsEvidence, "tlsCheckPort"> {
+  /** The ports on which its `tls` or `trafficPolicy` makes proxies encrypt, if there are any. */
+  readonly tlsPorts?: readonly number[];
   /** Set if it has a health check. */
   readonly isChecked?: true;
   /** Set if it says `tls: false`. A manifest says so by an annotation. */

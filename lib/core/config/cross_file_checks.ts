@@ -9,6 +9,7 @@ import { tlsCheckPortOf } from "../../base/model/port_tls.ts";
 import type { Settings } from "../../base/model/settings.ts";
 import { hasOnlyTunnels } from "../../base/model/tunnelled.ts";
 import { cachedByIdentity } from "../../base/util/cached_by_identity.ts";
+import { originatedPortsOf } from "../../base/wire/traffic_policy.ts";
 import { scopeOf } from "./analysis_scope.ts";
 import type { FileChoice } from "./conflicts.ts";
 import type { AnyObject, Converter } from "./converter.ts";
@@ -115,7 +116,10 @@ function checkSinksGetTls(
 const generatedBy = cachedByIdentity(
   ({ resources, summary }: LoadedService): readonly AnyObject[] => {
     const { healthCheck, allowsPlaintext, toCluster } = summary;
-    if (healthCheck === undefined && !allowsPlaintext && toCluster === undefined) return resources;
+    const tlsPorts = originatedPortsOf(summary);
+    const hasTraits = healthCheck !== undefined || allowsPlaintext || toCluster !== undefined ||
+      tlsPorts.length > 0;
+    if (!hasTraits) return resources;
     const tlsCheckPort = tlsCheckPortOf(summary);
     return resources.map((one, index) => {
       if (one.kind !== "ServiceEntry") return one;
@@ -126,6 +130,7 @@ const generatedBy = cachedByIdentity(
         ...(allowsPlaintext && { allowsPlaintext }),
         ...(toCluster !== undefined && { isMoving: true as const }),
         ...(tlsCheckPort !== undefined && { tlsCheckPort }),
+        ...(tlsPorts.length > 0 && { tlsPorts }),
       };
       return { ...one, traits };
     });

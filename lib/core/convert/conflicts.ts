@@ -72,7 +72,7 @@ export function conflicts(claimants: readonly Claims[]): Conflict[] {
         what: what!,
         claimants: indexes,
         message,
-        hint: `remove or rename one${competesWithService ? `, or ${MOVE_POLICY}` : ""}`,
+        hint: competesWithService ? `${MOVE_POLICY}, or rename one` : "remove or rename one",
       };
     }),
     ...hosts.shared().flatMap(([key, indexes]) => {
@@ -214,7 +214,8 @@ function hostOverlaps(claimants: readonly Claims[], indexes: readonly number[]):
   const quoted = Array.from(keys, (key) => `\`${key}\``).join(" and ");
   const verb = keys.size === 1 ? "needs" : "need";
   const detail = `, and ${quoted} ${verb} all ports of a host in one service`;
-  return [{ among: indexes, detail, hint: `remove ${quoted}, or give each its own host` }];
+  const hint = "give each its own host, or list all ports in one service";
+  return [{ among: indexes, detail, hint }];
 }
 
 function hasPolicy(claims: Claims): boolean {

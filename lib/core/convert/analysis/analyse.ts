@@ -120,6 +120,8 @@ class RuleResults {
   #facts: readonly Facts[] = [];
   readonly #unmatched = new UnmatchedSelectors();
   readonly #found = new Map<AnalysisRule, readonly Found[]>();
+  /** The facts that the last run of each rule has read. */
+  readonly #reads = new Map<AnalysisRule, AnalysisRule["reads"]>();
 
   of(all: readonly Facts[], context: AnalysisContext): Found[] {
     const { start, removed, added } = listEdit(this.#facts, all);
@@ -128,15 +130,19 @@ class RuleResults {
     this.#facts = all;
     const index = new AnalysisIndex(all, context, this.#unmatched);
     return (context.onlyCalls ? CALL_RULES : RULES).flatMap((rule) => {
-      if (differsFor(rule, replaced, added)) this.#found.set(rule, findingsOf(rule, index));
+      if (differsIn(this.#reads.get(rule) ?? rule.reads, replaced, added)) {
+        index.demanded.clear();
+        this.#found.set(rule, findingsOf(rule, index));
+        this.#reads.set(rule, [...rule.reads, ...index.demanded]);
+      }
       return this.#found.get(rule) ?? [];
     });
   }
 }
 
 /** Whether the lists differ in what a rule reads, if only in its order. */
-function differsFor(
-  { reads }: AnalysisRule,
+function differsIn(
+  reads: AnalysisRule["reads"],
   before: readonly Facts[],
   after: readonly Facts[],
 ): boolean {

@@ -1,4 +1,5 @@
 /** Indexes the objects under analysis for the lookups that rules need. */
+import { isVisibleTo } from "../../../base/model/audience.ts";
 import type { Caller } from "../../../base/model/caller.ts";
 import type { SuppliedHosts } from "../../../base/model/supplied_hosts.ts";
 import { LabelledItems } from "../../../base/util/indexes/label_indexes.ts";
@@ -36,6 +37,8 @@ export class AnalysisIndex implements AnalysisContext {
   readonly isTunnelled: boolean;
   readonly generatedDomain: string;
   readonly unmatched: UnmatchedSelectors;
+  /** The facts that rules have read on demand, in addition to their `reads`. */
+  readonly demanded = new Set<keyof Facts>();
   readonly #all: readonly Facts[];
   #members: readonly AnalysedObject[] | undefined;
   #entries: VisibilityIndex<Facts, EntryGroup> | undefined;
@@ -43,8 +46,8 @@ export class AnalysisIndex implements AnalysisContext {
   #precedence: PolicyIndex | undefined;
   #routes: RouteIndex | undefined;
   #workloads: LabelledItems<WorkloadFacts> | undefined;
-  #withHttpsPort: readonly Facts[] | undefined;
   #httpsWorkloads: LabelledItems<WorkloadFacts> | undefined;
+  #ownHosts: ReadonlySet<string> | undefined;
   #byName: ReadonlyMap<string, Facts> | undefined;
 
   constructor(all: readonly Facts[], context: AnalysisContext, unmatched: UnmatchedSelectors) {
@@ -86,17 +89,23 @@ export class AnalysisIndex implements AnalysisContext {
 
   /** The WorkloadEntries that have ports. */
   get workloads(): LabelledItems<WorkloadFacts> {
-    return this.#workloads ??= workloadsAmong(this.#all);
+    this.demanded.add("workload");
+    return this.#workloads ??= workloadsAmong(this.#all, "workload");
   }
 
   /** Whether a service selects a WorkloadEntry that has one of the usual ports of HTTPS. */
   selectsHttpsPort({ namespace, selector = {} }: Facts): boolean {
-    this.#withHttpsPort ??= this.#all.filter(({ workload }) => workload?.hasHttpsPort);
-    if (this.#withHttpsPort.length === 0) return false;
-    return (this.#httpsWorkloads ??= workloadsAmong(this.#withHttpsPort)).hasAny(
-      namespace,
-      selector,
+    this.#httpsWorkloads ??= workloadsAmong(this.#all, "httpsWorkload");
+    return this.#httpsWorkloads.hasAny(namespace, selector);
+  }
+
+  /** Whether a namespace has an entry for the host, which its proxies prefer to any other's. */
+  hasOwnEntry(namespace: string, host: string): boolean {
+    this.#ownHosts ??= new Set(
+      this.#all.filter((facts) => facts.entry && isVisibleTo(facts, facts.namespace))
+        .flatMap((facts) => facts.entry!.hosts.map((one) => `${facts.namespace} ${one}`)),
     );
+    return this.#ownHosts.has(`${namespace} ${host}`);
   }
 
   /** VirtualServices and Gateways, by kind and `namespace/name`, separated by a space. */
@@ -146,9 +155,12 @@ export class PolicyGroup implements VisibilityGroup<Facts> {
   }
 }
 
-function workloadsAmong(all: readonly Facts[]): LabelledItems<WorkloadFacts> {
+function workloadsAmong(
+  all: readonly Facts[],
+  field: "workload" | "httpsWorkload",
+): LabelledItems<WorkloadFacts> {
   const workloads = new LabelledItems<WorkloadFacts>();
-  for (const { workload, namespace } of all) {
+  for (const { [field]: workload, namespace } of all) {
     if (workload !== undefined) workloads.add(workload, namespace, workload.labels);
   }
   return workloads;

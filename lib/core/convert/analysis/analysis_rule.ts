@@ -19,7 +19,7 @@ export type ReportProblem = (
 export interface AnalysisRule extends RuleInfo {
   /**
    * The rule runs again only if these facts change, or the name or visibility of an object that has
-   * one of them.
+   * one of them. {@link AnalysisIndex.demanded} adds those that its last run has needed.
    */
   readonly reads: readonly (keyof Facts)[];
   readonly check: (objects: AnalysisIndex, report: ReportProblem) => void;

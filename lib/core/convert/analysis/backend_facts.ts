@@ -1,4 +1,5 @@
 /** Reads what the ports of a ServiceEntry lead to, and finds the backends that expect TLS. */
+import type { ServiceTraits } from "../../../base/model/conversion.ts";
 import { isServerName } from "../../../base/model/origination.ts";
 import {
   callerEncrypts,
@@ -30,7 +31,7 @@ export interface Backend {
 }
 
 /** Istio takes a service account as the sign of a sidecar, unless a label says otherwise. */
-export function workloadFacts(
+function workloadFacts(
   { ports, labels, serviceAccount }: Pick<Endpoint, "ports" | "labels" | "serviceAccount">,
 ): WorkloadFacts {
   const mode = labels[TLS_MODE_LABEL];
@@ -38,8 +39,16 @@ export function workloadFacts(
     ports,
     labels,
     hasSidecar: mode === undefined ? serviceAccount !== "" : mode === "istio",
-    hasHttpsPort: Object.values(ports).some((port) => HTTPS_PORTS.includes(port)),
   };
+}
+
+export function workloadEntryFacts(
+  spec: Pick<Endpoint, "address" | "ports" | "labels" | "serviceAccount">,
+): Pick<Facts, "workload" | "httpsWorkload"> {
+  if (!hasPorts(spec)) return {};
+  const workload = workloadFacts(spec);
+  const hasHttpsPort = Object.values(spec.ports).some((port) => HTTPS_PORTS.includes(port));
+  return hasHttpsPort ? { workload, httpsWorkload: workload } : { workload };
 }
 
 export function certificateNamesOf(
@@ -53,12 +62,13 @@ export function certificateNamesOf(
 /** Returns nothing for the usual entry, none of whose backends can expect TLS. */
 export function backendFacts(
   spec: ServiceEntry,
-  tlsCheckPort: number | undefined,
+  { tlsCheckPort, tlsPorts }: ServiceTraits,
 ): BackendFacts | undefined {
   const { endpoints, workloadSelector, location } = spec;
   const ports = spec.ports.map((port) => ({ ...port, protocol: port.protocol.toUpperCase() }));
   const evidence = { ports, hasOwnBackends: hasOwnBackends(spec), tlsCheckPort };
-  const isEvident = certificateNamesOf(spec) !== undefined || leadsToTls(endpoints, evidence);
+  const isEvident = tlsPorts !== undefined || certificateNamesOf(spec) !== undefined ||
+    leadsToTls(endpoints, evidence);
   if (!isEvident && workloadSelector === undefined) return undefined;
   // A workload may give a plain port the number of the TLS check, or of a port that callers encrypt.
   const needsHttpsPort = !isEvident && tlsCheckPort === undefined && !ports.some(callerEncrypts);
@@ -66,6 +76,7 @@ export function backendFacts(
   const [serverName, ...others] = new Set(addresses.filter(isServerName));
   return {
     ...evidence,
+    ...(tlsPorts && { tlsPorts }),
     isInMesh: location === "MESH_INTERNAL",
     ...(needsHttpsPort && { needsHttpsPort }),
     ...(endpoints.length > 0 && { workloads: endpoints.filter(hasPorts).map(workloadFacts) }),
@@ -79,9 +90,10 @@ export function backendsOf(objects: AnalysisIndex, service: Facts, port: PortFac
   const declared = facts.ports[service.entry!.ports.indexOf(port)]!;
   const isNamed = service.entry!.certificateNames !== undefined && !callerEncrypts(port) &&
     port.protocol !== "UDP";
+  const isMeant = isNamed || (facts.tlsPorts?.includes(port.number) ?? false);
   const backendAt = (own: Endpoint["ports"]): Backend => ({
     port: dialledPort(declared, own),
-    expectsTls: isNamed || expectsTls(declared, own, facts),
+    expectsTls: isMeant || expectsTls(declared, own, facts),
   });
   const workloads = facts.workloads ?? selectedWorkloads(objects, service);
   if (workloads !== undefined) {
@@ -92,7 +104,7 @@ export function backendsOf(objects: AnalysisIndex, service: Facts, port: PortFac
     }));
   }
   // A workload outside the files may have a port of its own.
-  const isUnknown = service.selector !== undefined && !declared.targetPort && !isNamed;
+  const isUnknown = service.selector !== undefined && !declared.targetPort && !isMeant;
   return isUnknown ? [] : [backendAt({})];
 }
 

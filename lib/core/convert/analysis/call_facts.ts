@@ -1,4 +1,5 @@
 /** Extracts the facts that the rules in `call_hazards.ts` and `hidden_wildcards.ts` need. */
+import { listsVirtualIp } from "../../../base/model/auto_address.ts";
 import { tlsOf, type TlsPolicy } from "../../../base/model/rule_tls.ts";
 import type { Path } from "../../../base/util/value_path.ts";
 import type { DestinationRule, HTTPRoute, ServiceEntry } from "../../../base/wire/istio.ts";
@@ -62,12 +63,10 @@ export function retryDeadlineOf({ timeout, retries }: HTTPRoute): number | undef
 
 /** Returns `EntryFacts.virtualHosts`. */
 export function virtualHostsOf(spec: ServiceEntry, labels: Metadata["labels"]): string[] {
-  const { hosts, addresses, endpoints, resolution } = spec;
+  const { hosts, resolution } = spec;
   // With resolution NONE, a proxy forwards to the address that was dialled, so that is real.
   if (resolution === "NONE") return [];
-  const isVirtual = (address: string): boolean =>
-    !address.includes("/") && !endpoints.some((endpoint) => endpoint.address === address);
-  if (addresses.some(isVirtual)) return hosts.map((host) => host.toLowerCase());
+  if (listsVirtualIp(spec)) return hosts.map((host) => host.toLowerCase());
   if (!autoAllocatesAddress({ metadata: { labels }, spec })) return [];
   return hosts.filter((host) => resolution === "DYNAMIC_DNS" || !host.startsWith("*"))
     .map((host) => host.toLowerCase());

@@ -47,6 +47,8 @@ export interface EntryFacts {
   readonly certificateNames?: readonly string[];
   /** The hosts that the mesh's DNS resolves to an address at which only a proxy answers. */
   readonly virtualHosts: readonly string[];
+  /** Set if sidecars take its TCP connections only at its virtual IPs. */
+  readonly needsVirtualIp?: true;
   /** Set if an endpoint has a port of its own. */
   readonly hasEndpointPorts?: true;
   /** Set if the entry opts out of tunnels. */
@@ -63,11 +65,10 @@ export interface PortFacts extends DialledPort {
 export interface WorkloadFacts extends Pick<Endpoint, "ports" | "labels"> {
   /** Whether Istio's automatic mutual TLS takes it for a workload with a sidecar. */
   readonly hasSidecar: boolean;
-  readonly hasHttpsPort: boolean;
 }
 
 /** The backends to which the ports of a ServiceEntry lead. */
-export interface BackendFacts extends TlsEvidence {
+export interface BackendFacts extends TlsEvidence, Pick<ServiceTraits, "tlsPorts"> {
   /** Its endpoints that have ports. Absent if it lists no endpoints. */
   readonly workloads?: readonly WorkloadFacts[];
   readonly isInMesh: boolean;
@@ -172,6 +173,8 @@ export interface Facts extends ServiceTraits {
   readonly backends?: BackendFacts;
   /** Set for a WorkloadEntry that has ports. */
   readonly workload?: WorkloadFacts;
+  /** The same, but only if one of those is a usual port of HTTPS. */
+  readonly httpsWorkload?: WorkloadFacts;
   /** A ServiceEntry's workload selector, if it has one that is not empty. */
   readonly selector?: StringMap;
   /** The labels of each endpoint of a ServiceEntry. Absent unless the spec lists all endpoints. */

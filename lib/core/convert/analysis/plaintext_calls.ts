@@ -10,10 +10,10 @@ import {
 } from "../../../base/model/audience.ts";
 import { hasLabels } from "../../../base/model/in_service.ts";
 import { type DialledPort, isPlainHttp } from "../../../base/model/port_tls.ts";
-import type { StringMap } from "../../../base/wire/messages.ts";
 import type { AnalysisIndex } from "./analysis_index.ts";
 import type { Backend } from "./backend_facts.ts";
 import type { Facts } from "./facts.ts";
+import { type Outcome, outcomesOf } from "./merged_rules.ts";
 import { encryptionAt, settingsAt } from "./policy_index.ts";
 import { type Flow, MESH, namespacesOfGateway } from "./route_index.ts";
 
@@ -37,8 +37,15 @@ interface Call {
 }
 
 export interface PlaintextCall extends Call {
-  /** The DestinationRules that these proxies apply. */
-  readonly rules: readonly Facts[];
+  /** The DestinationRule that these proxies may apply, after any merge. */
+  readonly rule: Facts | undefined;
+  /** Set if a rule for these proxies does encrypt, but Istio may let another take its place. */
+  readonly rivalry?: Rivalry | undefined;
+}
+
+export interface Rivalry {
+  readonly encrypting: Facts;
+  readonly rival: Facts;
 }
 
 /** Returns the calls to a port, whose callers do not encrypt, that no rule encrypts either. */
@@ -67,7 +74,12 @@ export function plaintextCallsOf(
     return namespaces.some(sees) ? withoutTls(objects, at, { gateway, namespaces, subset }) : [];
   }
   const audience = audienceOf(root);
-  const clients = audience === "*" ? sidecarNamespaces(objects, at) : audience.filter(sees);
+  // A route brings its destination to the sidecars of that service's namespace, despite `exportTo`.
+  const { namespace } = at.service;
+  const clients = [
+    ...audience === "*" ? sidecarNamespaces(objects, at) : audience.filter(sees),
+    ...!sees(namespace) && isVisibleTo(root, namespace) ? [namespace] : [],
+  ];
   return clients.flatMap((client) =>
     withoutTls(objects, at, { gateway, namespaces: [client], subset })
   );
@@ -75,17 +87,14 @@ export function plaintextCallsOf(
 
 /** Whether a call delivers plaintext to a backend. */
 export function exposes(
-  { rules, subset }: PlaintextCall,
+  { rule, subset }: PlaintextCall,
   { port }: CalledPort,
   { labels, hasAutoTls }: Pick<Backend, "labels" | "hasAutoTls">,
 ): boolean {
-  if (labels !== undefined && !hasLabels({ labels }, subsetLabels(rules, subset))) return false;
+  const wanted = rule?.policy!.subsets.find(({ name }) => name === subset)?.labels;
+  if (labels !== undefined && !hasLabels({ labels }, wanted)) return false;
   return !hasAutoTls ||
-    rules.some(({ policy }) => encryptionAt(policy!, port.number, subset) !== undefined);
-}
-
-function subsetLabels(rules: readonly Facts[], subset: string): StringMap | undefined {
-  return rules.flatMap(({ policy }) => policy!.subsets).find(({ name }) => name === subset)?.labels;
+    (rule !== undefined && encryptionAt(rule.policy!, port.number, subset) !== undefined);
 }
 
 function sidecarNamespaces(objects: AnalysisIndex, { service, host }: CalledPort): string[] {
@@ -93,29 +102,64 @@ function sidecarNamespaces(objects: AnalysisIndex, { service, host }: CalledPort
   return [...objects.precedence.clientsOf(host, service), ...others];
 }
 
-/**
- * In a namespace, a workload takes the rule that selects it, or else those without a selector,
- * which Istio merges. A gateway's labels are not known, so any rule counts for it. The callers in
- * the root namespace are taken to be gateways.
- */
+/** A gateway's labels and namespace are not known, so any rule that it may have counts for it. */
 function withoutTls(objects: AnalysisIndex, at: CalledPort, call: Call): PlaintextCall[] {
+  const { gateway, namespaces, subset } = call;
+  const isOwn = (client: string): boolean =>
+    client !== at.service.namespace && objects.hasOwnEntry(client, at.host);
+  if (gateway !== MESH && namespaces.some((one) => isSettledIn(objects, at, one, subset))) {
+    return [];
+  }
+  const found = namespaces.flatMap((client) => unsettledIn(objects, at, call, client));
+  return found.length === 0 || namespaces.some(isOwn) ? [] : found;
+}
+
+/**
+ * A workload takes the rule that selects it, or else what Istio makes of those without a selector.
+ * The callers in the root namespace are taken to be gateways, and to be selected if any is.
+ */
+function unsettledIn(
+  { precedence }: AnalysisIndex,
+  at: CalledPort,
+  call: Call,
+  client: string,
+): PlaintextCall[] {
   const { service, host } = at;
-  const all = call.namespaces
-    .flatMap((client) => objects.precedence.rulesFor(host, service.namespace, client))
-    .map(({ facts }) => facts);
-  const isGateway = call.gateway !== MESH ||
-    (call.namespaces[0] === ROOT_NAMESPACE && service.namespace !== ROOT_NAMESPACE);
-  const selective = all.filter(({ policy }) => policy!.isSelective);
-  const choices = isGateway
-    ? [all]
-    : [all.filter(({ policy }) => !policy!.isSelective), ...selective.map((rule) => [rule])];
-  const isSettled = (rule: Facts): boolean =>
-    settles(rule, at, call.subset) && (isGateway || !namesUnreadSecret(rule, at, call.subset));
-  return choices.filter((rules) => !rules.some(isSettled)).map((rules) => ({ ...call, rules }));
+  const { gateway, subset } = call;
+  const chosen = precedence.chosenFor(host, service.namespace, client);
+  const isGateway = gateway !== MESH ||
+    (client === ROOT_NAMESPACE && service.namespace !== ROOT_NAMESPACE);
+  const isSettled = (rule: Facts | undefined): boolean =>
+    rule !== undefined && settles(rule, at, subset) &&
+    (isGateway || !namesUnreadSecret(rule, at, subset));
+  const selective = chosen.applied.filter(({ policy }) => policy!.isSelective);
+  const general = isGateway && selective.some(isSettled) ? [] : outcomesOf(chosen, subset);
+  const rivalryOf = ({ winners }: Outcome): Rivalry | undefined => {
+    const encrypting = chosen.applied.find((one) => !one.policy!.isSelective && isSettled(one));
+    const rival = winners.findLast((one) => one !== encrypting);
+    return encrypting && rival && { encrypting, rival };
+  };
+  return [
+    ...selective.filter((rule) => !isSettled(rule)).map((rule) => ({ ...call, rule })),
+    ...general.filter(({ rule }) => !isSettled(rule))
+      .map((outcome) => ({ ...call, rule: outcome.rule, rivalry: rivalryOf(outcome) })),
+  ];
+}
+
+/** Whether the rules settle a port for some workloads of a namespace, whichever rule is older. */
+export function isSettledIn(
+  { precedence }: AnalysisIndex,
+  at: CalledPort,
+  client: string,
+  subset: string,
+): boolean {
+  const chosen = precedence.chosenFor(at.host, at.service.namespace, client);
+  return chosen.applied.some((rule) => rule.policy!.isSelective && settles(rule, at, subset)) ||
+    outcomesOf(chosen, subset).every(({ rule }) => rule !== undefined && settles(rule, at, subset));
 }
 
 /** Whether a rule encrypts on a port, or says of this very host that it takes plaintext. */
-export function settles({ policy }: Facts, { host, port }: CalledPort, subset: string): boolean {
+function settles({ policy }: Facts, { host, port }: CalledPort, subset: string): boolean {
   const encryption = encryptionAt(policy!, port.number, subset);
   return encryption === "disabled" ? policy!.host.text === host : encryption !== undefined;
 }

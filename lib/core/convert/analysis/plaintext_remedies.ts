@@ -1,4 +1,5 @@
 /** Words the remedies for plaintext to a backend that expects TLS. None affects another port. */
+import { isVisibleTo } from "../../../base/model/audience.ts";
 import { isServerName, plaintextPorts, UNKNOWN_NAME } from "../../../base/model/origination.ts";
 import {
   HTTP_PORT,
@@ -12,7 +13,9 @@ import type { AnalysisIndex } from "./analysis_index.ts";
 import { isInternalHost } from "./analysis_rule.ts";
 import { backendsOf } from "./backend_facts.ts";
 import { type Facts, fullName, type PolicyFacts, type PortFacts } from "./facts.ts";
-import { namesUnreadSecret, type PlaintextCall } from "./plaintext_calls.ts";
+import { haveSameExport } from "./merged_rules.ts";
+import { namesUnreadSecret, type PlaintextCall, type Rivalry } from "./plaintext_calls.ts";
+import { MESH } from "./route_index.ts";
 import { andHttpsPort, type HostPort, portSettings, protocolEdit } from "./tls_ports.ts";
 
 /** A call that delivers plaintext to a backend that expects TLS. */
@@ -25,6 +28,7 @@ export interface Exposure extends HostPort {
 /** Lists the edits that would correct a port, the most likely first. */
 export function portRemedy(objects: AnalysisIndex, exposure: Exposure): string {
   const { service, port, backend } = exposure;
+  if (service.backends!.tlsPorts?.includes(port.number)) return encryptEdit(objects, exposure);
   const protocol = plaintextProtocolOf({ ...port, backend });
   if (protocol !== undefined && backend !== HTTP_PORT) {
     return `remove \`subjectAltNames\`, and turn on TLS in the caller, because ${protocol} starts ` +
@@ -68,19 +72,31 @@ function hasOwnTls(generated: PolicyFacts | undefined): boolean {
 
 /** Says how to make the proxies of a call encrypt. That depends on the rules that they apply. */
 export function encryptEdit(objects: AnalysisIndex, exposure: Exposure): string {
-  const { service, host, call: { rules, subset, namespaces } } = exposure;
-  const withSecret = rules.find((rule) => namesUnreadSecret(rule, exposure, subset));
-  if (withSecret !== undefined) {
+  const { service, host, call: { gateway, rule, rivalry, subset, namespaces } } = exposure;
+  if (gateway === MESH && !isVisibleTo(service, namespaces[0]!)) {
+    return "give the VirtualService that leads to it the service's `exportTo`, because Istio lets " +
+      `the sidecars in namespace ${service.namespace} follow any route that they see`;
+  }
+  if (rule !== undefined && namesUnreadSecret(rule, exposure, subset)) {
+    const orGateways =
+      "; if only gateways or waypoints call the service, keep its policy and add " +
+      "`tls: false`, which turns off only this check";
     return "replace `credentialName` with files such as `caCertificates`, because sidecars read " +
-      `the Secret of DestinationRule ${fullName(withSecret)} only if it has a \`workloadSelector\``;
+      `the Secret of DestinationRule ${fullName(rule)} only if it has a \`workloadSelector\`` +
+      (rule.isManifest ? "" : orGateways);
   }
   const name = serverNameOf(objects, exposure);
   const settings = portSettings(exposure, name);
   const ifUnknown = name === UNKNOWN_NAME ? ", with a name from the certificate" : "";
-  const applied = rules.find((rule) => hasPolicyFor(rule, host) || rule.policy!.isSelective);
-  if (applied !== undefined) {
-    return `add \`${settings}\` to the trafficPolicy of DestinationRule ${fullName(applied)}` +
-      ifUnknown;
+  const ofRivals = rivalry && rivalryEdit(rivalry);
+  if (ofRivals !== undefined) return ofRivals;
+  const lacking = rivalry?.rival ?? rule;
+  const ofSubset = lacking === undefined ? "" : subsetOf(lacking, exposure);
+  if (
+    lacking?.isManifest && (ofSubset || hasPolicyFor(lacking, host) || lacking.policy!.isSelective)
+  ) {
+    return `add \`${settings}\` to the trafficPolicy of ${ofSubset}DestinationRule ` +
+      fullName(lacking) + ifUnknown;
   }
   const addRule = (namespace: string): string =>
     `add a DestinationRule in namespace ${namespace} with \`host: ${quote(host)}\` and ` +
@@ -110,6 +126,37 @@ export function encryptEdit(objects: AnalysisIndex, exposure: Exposure): string 
   }
   const first = service.isMoving ? "remove `toCluster`, which cannot have TLS, and " : "";
   return first + serviceEdit(objects, exposure, name) + ifUnknown;
+}
+
+/** Names the call's subset if the TLS belongs there: it overrides the port, or displaces another. */
+function subsetOf({ policy }: Facts, { port, call: { subset, rivalry } }: Exposure): string {
+  const isOwn = rivalry === undefined
+    ? policy!.settings.some((one) => one.subset === subset && one.port === port.number)
+    : policy!.subsets.some(({ name }) => name === subset);
+  return subset !== "" && isOwn ? `subset ${subset} in ` : "";
+}
+
+/** Says how to keep Istio from dropping a rule that encrypts. */
+function rivalryEdit({ encrypting, rival }: Rivalry): string | undefined {
+  const nameOf = (rule: Facts): string =>
+    `${rule.isManifest ? "DestinationRule" : "the service"} ${fullName(rule)}`;
+  if (rival.policy!.isSelective) {
+    return `write \`exportTo: [${encrypting.namespace}]\` in ${nameOf(encrypting)}, because with ` +
+      `"." Istio applies its TLS only to the workloads that ${nameOf(rival)} selects`;
+  }
+  const [kept, edited] = rival.isManifest ? [encrypting, rival] : [rival, encrypting];
+  const exportEdit = kept.exportTo.length === 0
+    ? `remove the \`exportTo\` of ${nameOf(edited)}`
+    : `write \`exportTo: ${JSON.stringify(kept.exportTo)}\` in ${nameOf(edited)}`;
+  const hasTwoPolicies = [kept, edited].every(({ policy }) => policy!.traffic !== undefined);
+  const edits = [
+    ...hasTwoPolicies
+      ? [`move the \`trafficPolicy\` of ${nameOf(edited)} into that of ${nameOf(kept)}`]
+      : [],
+    ...haveSameExport(kept, edited) ? [] : [exportEdit],
+  ];
+  if (edits.length === 0) return undefined;
+  return `${edits.join(", and ")}, because Istio may use only one of the two rules`;
 }
 
 function hasPolicyFor({ isManifest, policy }: Facts, host: string): boolean {

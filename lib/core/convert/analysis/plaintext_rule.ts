@@ -16,20 +16,20 @@ import { type Facts, fullName, type PortFacts } from "./facts.ts";
 import {
   ANY_NAMESPACE,
   exposes,
+  isSettledIn,
   type PlaintextCall,
   plaintextCallsOf,
   plaintextCallsTo,
-  settles,
 } from "./plaintext_calls.ts";
 import { encryptEdit, type Exposure, orWayOut, portRemedy } from "./plaintext_remedies.ts";
 import { type Flow, MESH, namespacesOfGateway } from "./route_index.ts";
-import { appliedRules, checkPorts, type HostPort, protocolEdit } from "./tls_ports.ts";
+import { checkPorts, type HostPort, protocolEdit } from "./tls_ports.ts";
 
 export const PLAINTEXT_RULE: AnalysisRule = {
   id: "pinnace/plaintext-to-https",
   severity: "error",
   reads: [
-    ...["entry", "backends", "selector", "workload", "allowsPlaintext", "isMoving"] as const,
+    ...["entry", "backends", "selector", "httpsWorkload", "allowsPlaintext", "isMoving"] as const,
     ...["policy", "route", "gateway"] as const,
   ],
   check: (objects, report) => {
@@ -52,7 +52,7 @@ function isSuspect(port: PortFacts, { backends, allowsPlaintext }: Facts): boole
 }
 
 function exposureOf(objects: AnalysisIndex, at: HostPort): Exposure | undefined {
-  // Each edit of a WorkloadEntry runs this rule, so most services must not need their workloads.
+  // Once a service has needed its workloads, each edit of a WorkloadEntry runs this rule again.
   if (at.service.backends!.needsHttpsPort && !objects.selectsHttpsPort(at.service)) {
     return undefined;
   }
@@ -78,22 +78,23 @@ function failsForAll(objects: AnalysisIndex, at: HostPort): boolean {
 function isSettled(
   objects: AnalysisIndex,
   at: HostPort,
-  clients?: readonly string[],
-  subsets?: readonly string[],
+  clients: readonly string[] = objects.precedence.clientsOf(at.host, at.service),
+  subsets: readonly string[] = objects.routes.subsetsOf(at.host),
 ): boolean {
-  return appliedRules(objects, at, clients, subsets)
-    .some(({ rule, subset }) => settles(rule.facts, at, subset));
+  return clients.some((client) => subsets.some((one) => isSettledIn(objects, at, client, one)));
 }
 
 function describeExposure(objects: AnalysisIndex, exposure: Exposure): string {
-  const { service, host, call, backend } = exposure;
-  const isPartial = call.gateway !== MESH || isSettled(objects, exposure);
+  const { service, host, port, call, backend } = exposure;
+  const isPartial = call.gateway !== MESH || call.rivalry !== undefined ||
+    isSettled(objects, exposure);
   const what = `would send calls to ${quote(host)} in plaintext to port ${backend}`;
   if (!isPartial && service.entry!.certificateNames !== undefined) {
     return `sidecars ${what}, because \`subjectAltNames\` makes only a directly served Envoy encrypt`;
   }
   const callers = isPartial ? describeCallers(call) : "proxies";
-  return `${callers} ${what}, which expects HTTPS, and expose any credentials`;
+  const expected = isPlainHttp(port) ? "HTTPS" : "TLS";
+  return `${callers} ${what}, which expects ${expected}, and expose any credentials`;
 }
 
 function describeCallers({ gateway, namespaces: [client] }: PlaintextCall): string {

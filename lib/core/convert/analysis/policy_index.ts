@@ -1,7 +1,9 @@
 /** Indexes the DestinationRules of an analysis, and reads their settings for a port and subset. */
-import { audienceOf } from "../../../base/model/audience.ts";
+import { audienceOf, ROOT_NAMESPACE } from "../../../base/model/audience.ts";
 import {
   appliedRules,
+  type ChosenRules,
+  chosenRules,
   isPrivate as hasPrivateScope,
   type RuleLookup,
   type RuleScope,
@@ -18,6 +20,9 @@ import { coveringHosts } from "./visibility_index.ts";
 
 /** Bounds the rules per host and namespace, and the namespaces per host, to keep lookups cheap. */
 const MAX_CONSIDERED = 32;
+
+/** Bounds the items of `exportTo` that are read for the rules of one host and namespace. */
+const MAX_NAMED = 256;
 
 export class PolicyIndex {
   /** The hosts of the rules that originate TLS. */
@@ -56,8 +61,12 @@ export class PolicyIndex {
     if (audience !== "*") return audience.slice(0, MAX_CONSIDERED);
     const clients = new Set([service.namespace]);
     for (const one of coveringHosts(host)) {
-      for (const namespace of this.#rules.get(one)?.keys().take(MAX_CONSIDERED) ?? []) {
-        clients.add(namespace);
+      const byNamespace = this.#rules.get(one);
+      if (byNamespace === undefined) continue;
+      for (const namespace of byNamespace.keys().take(MAX_CONSIDERED)) clients.add(namespace);
+      // No other namespace's rule reaches the callers that it is exported to.
+      for (const namespace of [service.namespace, ROOT_NAMESPACE]) {
+        for (const client of namedClients(byNamespace.get(namespace))) clients.add(client);
       }
     }
     return [...clients];
@@ -68,10 +77,23 @@ export class PolicyIndex {
     return appliedRules({ host, service, caller: client }, this.#lookup);
   }
 
+  /** Like {@link rulesFor}, with the rules beside them that other clients get. */
+  chosenFor(host: string, service: string, client: string): ChosenRules<Facts> {
+    const { applied, forOthers } = chosenRules({ host, service, caller: client }, this.#lookup);
+    const factsOf = ({ facts }: AnalysedObject): Facts => facts;
+    return { applied: applied.map(factsOf), forOthers: forOthers.map(factsOf) };
+  }
+
   /** Returns the rules of a namespace that have exactly this host. */
   rulesIn(namespace: string, host: string): readonly AnalysedObject[] {
     return this.#rules.get(host)?.get(namespace) ?? [];
   }
+}
+
+/** Returns the namespaces that rules name in their `exportTo`. */
+function namedClients(rules: readonly AnalysedObject[] = []): IteratorObject<string> {
+  return rules.values().map(({ facts }) => audienceOf(facts))
+    .flatMap((audience) => audience === "*" ? [] : audience).take(MAX_NAMED);
 }
 
 export function scopeOf({ namespace, exportTo, policy }: Facts): RuleScope {
@@ -89,7 +111,7 @@ export function originatesAny({ traffic, subsets }: PolicyFacts): boolean {
 }
 
 /** Returns the ports whose `portLevelSettings` originate TLS. */
-export function originatedPorts(traffic: TrafficFacts | undefined): number[] {
+function originatedPorts(traffic: TrafficFacts | undefined): number[] {
   const ports = traffic?.ports.filter(([, encryption]) => encryption === "originated");
   return ports?.map(([number]) => number) ?? [];
 }

@@ -1,8 +1,9 @@
 /** Extracts the facts for analysis from a resource. This runs once per resource. */
 import { isHttp } from "../rules/protocols.ts";
+import { isPlainTcp, listsVirtualIp } from "../../../base/model/auto_address.ts";
 import type { ServiceTraits } from "../../../base/model/conversion.ts";
 import { fullHost } from "../../../base/model/full_host.ts";
-import { backendOf, hasPorts, TLS_ANNOTATION } from "../../../base/model/port_tls.ts";
+import { backendOf, TLS_ANNOTATION } from "../../../base/model/port_tls.ts";
 import { type Resource, REVISION_LABEL } from "../../../base/model/resource.ts";
 import { TUNNEL_ANNOTATION } from "../../../base/model/tunnel.ts";
 import { type KindName, type SpecByKind, specCodec } from "../../../base/wire/istio.ts";
@@ -15,7 +16,7 @@ import {
 } from "../../../base/wire/messages.ts";
 import { legacyGatewayName } from "../rules/virtual_service/gateway_names.ts";
 import type { Path } from "../../../base/util/value_path.ts";
-import { backendFacts, certificateNamesOf, workloadFacts } from "./backend_facts.ts";
+import { backendFacts, certificateNamesOf, workloadEntryFacts } from "./backend_facts.ts";
 import { retryDeadlineOf, settingFacts, virtualHostsOf } from "./call_facts.ts";
 import type {
   DestinationFact,
@@ -50,7 +51,7 @@ const READERS: Readers = {
   ServiceEntry: entryFacts,
   WorkloadEntry: (spec, context) => {
     const labels = { ...spec.labels, ...context.labels };
-    return { labels, ...(hasPorts(spec) && { workload: workloadFacts({ ...spec, labels }) }) };
+    return { labels, ...workloadEntryFacts({ ...spec, labels }) };
   },
   WorkloadGroup: ({ metadata, template }) => ({
     labels: { ...metadata?.labels, ...template?.labels },
@@ -184,7 +185,7 @@ function entryFacts(
     (resolution === "STATIC" || resolution === "DNS");
   const selector = workloadSelector?.labels ?? {};
   const certificateNames = certificateNamesOf(spec);
-  const backends = backendFacts(spec, traits.tlsCheckPort);
+  const backends = backendFacts(spec, traits);
   const entry = {
     hosts: hosts.map((host) => host.toLowerCase()),
     ports: ports.map((port) => ({
@@ -196,6 +197,7 @@ function entryFacts(
     ...(certificateNames && { certificateNames }),
     mayServeHttp: ports.some(({ protocol }) => protocol === "" || isHttp(protocol)),
     virtualHosts: virtualHostsOf(spec, labels),
+    ...(ports.some(isPlainTcp) && listsVirtualIp(spec) && { needsVirtualIp: true as const }),
     ...(endpoints.some((one) => Object.keys(one.ports).length > 0) &&
       { hasEndpointPorts: true as const }),
     ...(annotations[TUNNEL_ANNOTATION] === "false" && { avoidsTunnel: true as const }),

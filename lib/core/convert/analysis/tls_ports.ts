@@ -158,7 +158,7 @@ function describeHandshake(objects: AnalysisIndex, at: HostPort, rule: Facts | u
       ? `${toHttps} to reach the backend's HTTPS port${
         andHttpsPort(objects, at)
       }; or remove ${setting}`
-      : `remove ${setting}, and turn on TLS in the caller`,
+      : `turn on TLS in the caller, and remove ${setting}`,
   };
 }
 

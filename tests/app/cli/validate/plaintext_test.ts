@@ -174,3 +174,91 @@ Deno.test("plaintext: `tls: false` is not offered in place of a service's own TL
   const [{ hint }] = await refusals(hidden);
   assertEquals([hint.includes("narrow the host"), hint.includes("tls: false")], [true, false]);
 });
+
+const POOL = "trafficPolicy: { connectionPool: { tcp: { maxConnections: 1 } } }";
+const SUBSETS = "subsets: [{ name: a, labels: { v: a } }]";
+
+/** Gives each rule a name of its own. */
+function rules(...texts: string[]): string {
+  return texts.map((text, at) => text.replace("name: own", `name: r${at}`)).join("");
+}
+
+Deno.test("plaintext: a rule for some callers hides a wildcard's TLS from the others", async () => {
+  const wide = rule(SIMPLE, "shop", "*.example");
+  await assertRefuses(RULE, [
+    [HTTPS + rules(wide, rule(`${SIMPLE}, exportTo: [bank]`)), 'write `exportTo: ["*"]`'],
+    [
+      HTTPS + rules(rule(SIMPLE, "istio-system"), rule(`${POOL}, exportTo: [web]`)),
+      "trafficPolicy of DestinationRule shop/r1",
+    ],
+  ]);
+  await assertAccepted([
+    HTTPS + rules(wide, rule(`${SIMPLE}, exportTo: [.]`)),
+    HTTPS + rules(rule(SIMPLE, "istio-system"), rule(`${SIMPLE}, exportTo: [web]`)),
+  ]);
+});
+
+Deno.test("plaintext: rules for one host must encrypt, whichever of them is older", async () => {
+  const routed = manifest(
+    "VirtualService",
+    `hosts: [${HOST}], http: [{ route: [{ destination: { host: ${HOST}, subset: a } }] }]`,
+  );
+  const secureSubset = rule(SUBSETS.replace("name: a", `name: a, ${SIMPLE}`));
+  const twoCallers = `${HTTPS}  exportTo: [web, bank]\n`;
+  const toBoth = rule(`${SIMPLE}, exportTo: [web, bank]`);
+  await assertRefuses(RULE, [
+    [HTTPS + rules(rule(SIMPLE), rule(POOL)), "of DestinationRule shop/r1 into that of"],
+    [ENTRY + rules(rule(SIMPLE), rule(POOL)), "of DestinationRule shop/r1 into that of"],
+    [HTTPS + rules(rule(SIMPLE), rule(`${SUBSETS}, exportTo: ["*"]`)), "remove the `exportTo`"],
+    [HTTPS + routed + rules(secureSubset, rule(SUBSETS)), "subset a in DestinationRule shop/r1"],
+    // Istio merges a rule into an older one for fewer callers, and the others lose it.
+    [twoCallers + rules(toBoth, rule(`${SIMPLE}, exportTo: [bank]`)), '["web","bank"]'],
+    [
+      `${HTTPS}  exportTo: [.]\n  ${SIMPLE}\n${rule(`${SIMPLE}, ${SELECTOR}`)}`,
+      "write `exportTo: [shop]` in the service",
+    ],
+  ]);
+  await assertAccepted([
+    HTTPS + rules(rule(SIMPLE), rule(SUBSETS)),
+    HTTPS + rules(rule(SIMPLE), rule(`${SIMPLE}, exportTo: [web]`)),
+    HTTPS + routed + rules(secureSubset, rule(POOL)),
+    HTTPS + routed + rules(rule(SIMPLE), rule(SUBSETS)),
+    `${HTTPS}  exportTo: [shop]\n  ${SIMPLE}\n${rule(`${SIMPLE}, ${SELECTOR}`)}`,
+  ]);
+});
+
+Deno.test("plaintext: a service's own TLS shows that any port expects it", async () => {
+  const hiding = rule(POOL, "web", "*.example");
+  const secure = service("80:9443/HTTP", "tls: true");
+  const [secret] = await refusals(service("80:9443/HTTP", SECRET));
+  assertEquals([secret.rule, secret.hint.split(" with")[0]], [RULE, "replace `credentialName`"]);
+  await assertRefuses(RULE, [
+    [service("6379/TCP", "tls: true") + hiding, "narrow the host"],
+    [service("80:9443/HTTP", SIMPLE) + hiding, "narrow the host"],
+    [
+      `${secure}- { name: rest, namespace: web, hosts: ['*.example'], ports: 80/HTTP, resolution: NONE, ${POOL} }`,
+      "web/rest",
+    ],
+  ]);
+  await assertAccepted([
+    service("80:9443/HTTP", SECRET) + egress(),
+    service("80:9443/HTTP", SECRET, "tls: false"),
+    `${secure}  exportTo: [.]\n${hiding}`,
+    // The callers in `web` get their own service.
+    `${secure}- { name: pay, namespace: web, hosts: [${HOST}], ports: 80/HTTP, ${POOL} }\n${hiding}`,
+  ]);
+});
+
+Deno.test("plaintext: the remedy for a shared host keeps `tls`", async () => {
+  const metrics = `- { name: metrics, namespace: shop, hosts: [${HOST}], ports: 9100/HTTP }`;
+  const [{ hint }] = await refusals(service("80:9443/HTTP", "tls: true") + metrics);
+  assertEquals(hint, "give each its own host, or list all ports in one service");
+});
+
+Deno.test("plaintext: a route makes callers of the sidecars in the service's own namespace", async () => {
+  const secure = `${HTTPS}  tls: true\n  exportTo: [web]\n`;
+  const route = (fields: string): string =>
+    manifest("VirtualService", `hosts: [${HOST}], ${fields} http: [{ ${to(80)} }]`);
+  await assertRefuses(RULE, [[secure + route(""), "the service's `exportTo`"]]);
+  await assertAccepted([secure + route("exportTo: [web],")]);
+});

@@ -153,16 +153,19 @@ Deno.test("provider warnings: a rule that replaces a generated one", async () =>
     "failover: [eu]",
   );
   const hiding = rule(pool, "client", "*.example");
-  await assertRefuses("pinnace/plaintext-to-https", [[secure + hiding, "narrow the host"]]);
-  await assertWarns("pinnace/destination-rule-rivals", [
+  await assertRefuses("pinnace/plaintext-to-https", [
+    [secure + hiding, "narrow the host"],
     [secure.replace("8443", "9443") + hiding, 'narrow the host "*.example"'],
     [
-      { "p.yaml": `${secure}  exportTo: [., client]\n`, "r.yaml": rule(subsets) },
+      `${secure}  exportTo: [., client]\n${rule(`${subsets}, exportTo: ["*"]`)}`,
       'write `exportTo: [".","client"]`',
     ],
     [secure + rule(`${subsets}, exportTo: [.]`), 'write `exportTo: ["*"]`'],
+    [`${secure}  exportTo: []\n${rule(`${subsets}, exportTo: [.]`)}`, "remove the `exportTo` of"],
+  ]);
+  await assertWarns("pinnace/destination-rule-rivals", [
     [
-      `${secure}  exportTo: []\n${rule(`${subsets}, exportTo: [.]`)}`,
+      `${split}  exportTo: []\n${rule("subsets: [{ name: all }], exportTo: [.]")}`,
       "remove this rule's `exportTo`",
     ],
     [{ "p.yaml": split, "r.yaml": rule(pool) }, 'write `exportTo: ["*"]`'],

@@ -191,6 +191,16 @@ testRemedies("plaintext from some callers", "pinnace/plaintext-to-https", [
     changes: [portTls("own", 80)],
   },
   {
+    refused: service("80:8443/HTTP", POOL) + rule(SIMPLE),
+    remedy: "move the `trafficPolicy` of DestinationRule shop/own into that of the service",
+    follow: both(
+      replace(/---[^]*/),
+      replace("connectionPool", "tls: { mode: SIMPLE }, connectionPool"),
+    ),
+    baseline: both(replace(/---[^]*/), addKey("tls: false")),
+    changes: ["+ DR pay trafficPolicy.tls.mode=SIMPLE"],
+  },
+  {
     refused: `${HTTPS}  tls: true\n${rule(POOL, "web", "*.example")}`,
     remedy: 'narrow the host "*.example" of DestinationRule web/own',
     follow: replace("*.example", "*.web.example"),

@@ -109,7 +109,8 @@ Deno.test("trafficPolicy: findings about a competing rule advise it", async () =
   assertStringIncludes(clash!.hint!, "`trafficPolicy` into the service");
   const encrypting = service("trafficPolicy: { tls: { mode: SIMPLE } }");
   const [found] = await findings(encrypting + rule(POOL));
-  assertStringIncludes(found!.message, "may send plaintext");
+  assertStringIncludes(found!.message, "in plaintext to port 8080");
+  assertStringIncludes(found!.hint!, "into that of the service shop/pay");
 });
 
 Deno.test("trafficPolicy: its own TLS is checked against the ports", async () => {

@@ -4,11 +4,12 @@ import {
   ANALYSIS_RULES,
   type AnalysisInput,
 } from "../../../../lib/core/convert/analysis/analyse.ts";
+import { PLAINTEXT_RULE } from "../../../../lib/core/convert/analysis/plaintext_rule.ts";
 import { REVISION_LABEL } from "../../../../lib/base/model/resource.ts";
 import { type KindName, specCodec } from "../../../../lib/base/wire/istio.ts";
 import fc from "../../../fast_check.ts";
 import { FULL, runs } from "../../../scale.ts";
-import { CONTEXT as DOMAIN } from "./findings.ts";
+import { CONTEXT as DOMAIN, objectOf } from "./findings.ts";
 import { encodeResource } from "../../../../lib/base/wire/encode_resource.ts";
 
 const CONTEXT = { ...DOMAIN, callers: ["sidecar" as const] };
@@ -42,7 +43,7 @@ const SPECS: Partial<Record<KindName, fc.Arbitrary<object>>> = {
         endpoints: fc.array(fc.record({ labels }), { minLength: 1, maxLength: 2 }),
       }),
     ),
-  ).map((parts) => Object.assign({}, ...parts)),
+  ).map((parts) => Object.assign({ addresses: ["240.0.0.1"] }, ...parts)),
   WorkloadEntry: fc.record({ address: one("10.0.0.1", "10.0.0.2"), labels }),
   WorkloadGroup: fc.record({ template: fc.record({ labels }) }),
   VirtualService: fc.record({
@@ -105,4 +106,34 @@ Deno.test("analysis: gives the same findings after any earlier runs", async () =
   await fc.assert(property, runs(200));
   // A rule that never reports would hide a mistake in its `reads`.
   if (FULL) assertEquals(reported, new Set(ANALYSIS_RULES.map(({ id }) => id)));
+});
+
+Deno.test("analysis: an edit of a WorkloadEntry repeats the check for plaintext only if it matters", () => {
+  const { check } = PLAINTEXT_RULE;
+  let checks = 0;
+  using stack = new DisposableStack();
+  stack.defer(() => Object.assign(PLAINTEXT_RULE, { check }));
+  Object.assign(PLAINTEXT_RULE, { check: (...input) => (checks++, check(...input)) });
+  /** Returns for each version of the workload whether the rule ran, and whether it refused. */
+  const resultsOf = (others: object[], ...versions: (readonly [string, number])[]): string[] => {
+    const analysis = new Analysis();
+    const ports = [{ name: "web", number: 80, protocol: "HTTP" }, ...others];
+    const workloadSelector = { labels: { app: "a" } };
+    const spec = { hosts: ["x.test"], resolution: "STATIC", ports, workloadSelector };
+    const { file: _, ...service } = objectOf({ kind: "ServiceEntry", name: "a", spec });
+    return versions.map(([app, web]) => {
+      checks = 0;
+      const spec = { address: "10.0.0.1", labels: { app }, ports: { web } };
+      const found = analysis
+        .run([service, objectOf({ kind: "WorkloadEntry", name: "a", spec })], CONTEXT);
+      if (found.some(({ finding }) => finding.rule === PLAINTEXT_RULE.id)) return "refused";
+      return checks > 0 ? "checked" : "skipped";
+    });
+  };
+  assertEquals(
+    resultsOf([], ["a", 80], ["b", 80], ["a", 81], ["a", 443], ["b", 443], ["a", 443], ["a", 80]),
+    ["checked", "skipped", "skipped", "refused", "checked", "refused", "checked"],
+  );
+  const secure = { name: "secure", number: 9443, protocol: "HTTPS" };
+  assertEquals(resultsOf([secure], ["a", 80], ["a", 9443]), ["checked", "refused"]);
 });
