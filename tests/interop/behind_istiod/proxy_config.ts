@@ -27,12 +27,13 @@ export type ProxyConfig = ReadonlyMap<string, unknown>;
 /** Makes pod names unique, because istiod may still list the previous connection. */
 let connections = 0;
 
-/** Connects as the proxy, follows all references to routes and endpoints, and disconnects. */
-export async function readConfig(
+/** Connects as the proxy, and subscribes to these types. */
+function connect(
   istiod: Istiod,
   { type, namespace, labels, capturesDns }: Proxy,
   domain: string,
-): Promise<ProxyConfig> {
+  typeUrls: string[],
+): { readonly pod: string; readonly connection: MeshProxy } {
   const pod = `proxy-${connections++}.${namespace}`;
   const id = `${type}~10.9.9.9~${pod}~${namespace}.svc.${domain}`;
   const metadata = {
@@ -41,7 +42,28 @@ export async function readConfig(
     WORKLOAD_NAME: "proxy",
     ...(capturesDns && { DNS_CAPTURE: "true" }),
   };
-  using proxy = MeshProxy.envoy(istiod.xds, id, metadata, [CDS, LDS]);
+  return { pod, connection: MeshProxy.envoy(istiod.xds, id, metadata, typeUrls) };
+}
+
+/** Returns only the proxy's clusters, by name. */
+export async function readClusters(
+  istiod: Istiod,
+  caller: Proxy,
+): Promise<Map<unknown, Record<string, unknown>>> {
+  const { pod, connection } = connect(istiod, caller, "cluster.local", [CDS]);
+  using proxy = connection;
+  await until(`clusters for ${pod}`, () => proxy.isAnswered(CDS));
+  return new Map((await istiod.proxyConfig(pod, ["cds"])).map((one) => [one.name, one]));
+}
+
+/** Connects as the proxy, follows all references to routes and endpoints, and disconnects. */
+export async function readConfig(
+  istiod: Istiod,
+  caller: Proxy,
+  domain: string,
+): Promise<ProxyConfig> {
+  const { pod, connection } = connect(istiod, caller, domain, [CDS, LDS]);
+  using proxy = connection;
   const read = async (typeUrls: string[], types: string[]) => {
     await until(`${types} for ${pod}`, () => typeUrls.every((url) => proxy.isAnswered(url)));
     return await istiod.proxyConfig(pod, types);
