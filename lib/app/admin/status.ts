@@ -5,6 +5,7 @@ import { timestampOf } from "../../base/util/monotonic_time.ts";
 import type { SubscriptionStatus } from "../../core/protocol/stream.ts";
 import type { HeldCandidate, PublisherStatus } from "../../core/publish/types.ts";
 import type { RolloutStatus } from "../../core/rollout/rollout_status.ts";
+import type { RefusedPeer } from "../../core/server/session/refused_peers.ts";
 import type { Snapshot } from "../../core/snapshot/snapshot.ts";
 import type { ChangeEvent } from "./event_schema.ts";
 import type { Status } from "./status_schema.ts";
@@ -129,6 +130,7 @@ export interface StatusSources {
   readonly needsRestart?: readonly string[];
   readonly findings: readonly Finding[];
   readonly peers: readonly StatusPeer[];
+  readonly refusedPeers?: readonly RefusedPeer[];
   readonly sinks: readonly StatusSink[];
   readonly sources: readonly StatusSource[];
   readonly certificates: readonly StatusCertificate[];
@@ -156,6 +158,9 @@ export function buildStatus(sources: StatusSources): Status {
     ...(sources.needsRestart?.length ? { needsRestart: sources.needsRestart } : {}),
     findings: describeFindings(sources),
     peers: sources.peers.map((one) => describePeer(one, now)),
+    ...(sources.refusedPeers?.length
+      ? { refusedPeers: sources.refusedPeers.map(describeRefused) }
+      : {}),
     sinks: sources.sinks.map(describeSink),
     sources: sources.sources.map(describeSource),
     certificates: sources.certificates.map(describeCertificate),
@@ -216,6 +221,12 @@ function describeFindings({ reload, findings }: StatusSources): Status["findings
     ...flattenFinding(finding),
     ...(!loaded.has(finding) && { runtime: true }),
   }));
+}
+
+function describeRefused(
+  { address, node, reason, at }: RefusedPeer,
+): NonNullable<Status["refusedPeers"]>[number] {
+  return { address, ...omitUndefined({ node }), reason, at: timestampOf(at) };
 }
 
 function describePeer(one: StatusPeer, now: number): Status["peers"][number] {

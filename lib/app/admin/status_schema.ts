@@ -288,6 +288,14 @@ export const statusSchema = z.object({
     ),
   })),
   peers: z.array(peer),
+  refusedPeers: z.array(z.object({
+    address: z.string(),
+    node: z.string().optional(),
+    reason: z.string(),
+    at: time,
+  })).optional().describe(
+    "Up to 20 clients whose stream was ended because of a request, in the last two minutes.",
+  ),
   sinks: z.array(z.object({
     name: z.string(),
     address: z.string(),

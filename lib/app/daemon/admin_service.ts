@@ -271,6 +271,7 @@ export class AdminService implements AsyncDisposable {
         ...this.#sources.findings(),
       ],
       peers: sessions(),
+      refusedPeers: this.#sources.refusedPeers?.() ?? [],
       sinks: sinks(),
       sources: sources(),
       certificates: this.certificates(),

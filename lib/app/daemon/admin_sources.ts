@@ -10,6 +10,7 @@ import type { ReceiverBackend } from "../../sources/receiver/backend.ts";
 import type { SinkStatus } from "../../core/plugin/sink.ts";
 import type { Rollout } from "../../core/rollout/rollout.ts";
 import type { SessionInfo } from "../../core/server/session/session.ts";
+import type { RefusedPeer } from "../../core/server/session/refused_peers.ts";
 import type { WithholdingReason } from "../../core/server/session/withholding.ts";
 import type { SnapshotCache } from "../../core/snapshot/cache.ts";
 import type { SnapshotStore } from "../../core/store/store.ts";
@@ -45,6 +46,7 @@ export interface AdminServiceSources {
   readonly served: NonNullable<AdminSources["served"]>;
   /** The reasons that discovery responses and pushes are withheld. */
   readonly withheld: () => readonly WithholdingReason[];
+  readonly refusedPeers?: () => readonly RefusedPeer[];
   readonly backend: () => Pick<
     ReceiverBackend,
     "name" | "publishesSources" | "whyNotReady" | "withAllSites" | "writersOf"

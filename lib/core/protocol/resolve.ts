@@ -41,6 +41,8 @@ export interface ServedType {
    * only the changes is enough.
    */
   readonly sparse?: boolean;
+  /** Whether the resources that a client has from an earlier stream are another server's, and stay. */
+  readonly isForeign?: boolean;
   /** Send order among queued subscriptions: lowest first, then the longest waiting. */
   readonly priority: number;
   /**

@@ -212,7 +212,7 @@ export class Subscriptions {
       subscription ??= this.#withLateStandIns(this.#snapshot);
       if (subscription === undefined) return undefined;
       this.#waiting.delete(subscription);
-      if (subscription.served.xds === "ClusterLoadAssignment" || subscription.served.alone) {
+      if (subscription.served.xds !== "RouteConfiguration" || subscription.served.alone) {
         subscription.absent.releaseLacking();
       }
       // If a push is pending, its ACK or NACK queues the subscription again.

@@ -439,3 +439,13 @@ transcripts:
       - client: { unsubscribe: ["*"] }
       - client: { subscribe: ["*"] }
       - server: { nonce: n1, changed: [shop/a@1] }
+
+  - title: reports only the secrets as missing that an Envoy does not have from another server
+    kind: envoy
+    type: type.googleapis.com/envoy.extensions.transport_sockets.tls.v3.Secret
+    steps:
+      - state: { CDS: [c@1] }
+      - client: { subscribe: [held, new], versions: { held: "1" } }
+      - server: { nonce: n1, changed: [], removed: [new] }
+      - client: { ack: n1 }
+      - server: nothing

@@ -18,7 +18,7 @@ transcripts:
       - client: { type: CDS }
       - server: { nonce: n2, type: CDS, full: [c@1] }
       - client:
-          type: type.googleapis.com/envoy.extensions.transport_sockets.tls.v3.Secret
+          type: type.googleapis.com/envoy.config.core.v3.TypedExtensionConfig
           ends: { code: INVALID_ARGUMENT, message: treated as envoy }
 
   - title: sends a gRPC client only the resources that it names, for every type
@@ -130,3 +130,13 @@ transcripts:
       - server: { nonce: n1, type: RDS, full: [r@1] }
       - client: { type: RDS }
       - server: { nonce: n2, type: RDS, full: [r@1], sameVersionAs: n1 }
+
+  - title: gives an Envoy an empty runtime layer, unless it has one from an earlier stream
+    kind: envoy
+    type: type.googleapis.com/envoy.service.runtime.v3.Runtime
+    steps:
+      - state: { CDS: [c@1] }
+      - client: { names: [held], version: old }
+      - server: { nonce: n1, full: [] }
+      - client: { ack: n1, names: [held, new] }
+      - server: { nonce: n2, full: [new@empty] }

@@ -158,6 +158,17 @@ function whyBehind({ behind, links }: Sink, lag: number): Partial<Problem> | und
 }
 
 export function* peerProblems(status: Status): Iterable<Problem> {
+  for (const { address, node, reason } of status.refusedPeers ?? []) {
+    yield {
+      code: "peerRefused",
+      severity: "error",
+      subject: node ?? address,
+      label: node === undefined ? `the client at ${address}` : `the client ${node} at ${address}`,
+      condition: "gets nothing, because Pinnace refuses one of its requests",
+      cause: reason,
+      remedy: "change that request in the client's configuration, or send it to another server",
+    };
+  }
   const blocking = new Set(status.blocked?.objects.map(({ destination }) => destination));
   // The problem of a sink has the NACK of only one of its streams.
   const quoted = status.sinks.filter(({ behind, links }) =>

@@ -19,6 +19,7 @@ export type ProblemCode =
   | "withheld"
   | "unread"
   | "unacknowledged"
+  | "peerRefused"
   | "sourceRejected"
   | "site"
   | "sitesIncomplete";

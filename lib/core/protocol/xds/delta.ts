@@ -36,7 +36,7 @@ export class DeltaMachine extends Machine<DeltaDiscoveryRequest> {
     const limitError = this.#checkNames(request, subscription);
     if (limitError !== undefined) return limitError;
     const events = created ? open(request, subscription) : handleReply(request, subscription);
-    subscribe(request.resourceNamesSubscribe, subscription);
+    subscribe(namesToAnswer(request, subscription), subscription);
     unsubscribe(request.resourceNamesUnsubscribe, subscription);
     this.subscriptions.wake(subscription);
     return { ok: true, events };
@@ -57,11 +57,22 @@ export class DeltaMachine extends Machine<DeltaDiscoveryRequest> {
 function open(request: DeltaDiscoveryRequest, subscription: Subscription): Event[] {
   subscription.incremental = true;
   subscription.startEmpty();
-  subscription.setInitialVersions(request.initialResourceVersions);
+  if (!subscription.served.isForeign) {
+    subscription.setInitialVersions(request.initialResourceVersions);
+  }
   if (request.resourceNamesSubscribe.length === 0) subscription.subscribed.addLegacyWildcard();
   // A wildcard client waits for a first response, even an empty one.
   if (subscription.subscribed.wildcard) subscription.forceResponse();
   return [{ kind: "opened", type: request.typeUrl }];
+}
+
+/** Reporting a name as missing would make the client drop what another server has given it. */
+function namesToAnswer(
+  request: DeltaDiscoveryRequest,
+  { served }: Subscription,
+): readonly string[] {
+  const { resourceNamesSubscribe: names, initialResourceVersions: held } = request;
+  return served.isForeign ? names.filter((name) => !Object.hasOwn(held, name)) : names;
 }
 
 function handleReply(request: DeltaDiscoveryRequest, subscription: Subscription): Event[] {

@@ -58,6 +58,9 @@ export function xdsResolvers(dubbo: DubboWorkarounds): XdsResolvers {
  */
 const SUBSCRIPTIONS_PER_STREAM = 3;
 
+const RUNTIME_TYPE_URL = "type.googleapis.com/envoy.service.runtime.v3.Runtime";
+const SECRET_TYPE_URL = "type.googleapis.com/envoy.extensions.transport_sockets.tls.v3.Secret";
+
 /** The served types of each client kind, by type URL. */
 type Tables = Readonly<Record<ViewKind, ReadonlyMap<string, ServedType>>>;
 
@@ -67,7 +70,19 @@ function tables(dubbo: DubboWorkarounds): Tables {
     new Map(
       all.map(([type, empty]) => [type.typeUrl, served(type, kind, empty, dubbo)] as const),
     );
-  return { envoy: table("envoy"), grpc: table("grpc"), dubbo: table("dubbo") };
+  // An empty layer is encoded like empty routes: its name is field 1. No secret is valid when empty.
+  const standIn = (name: string): Resource => dubbo.empty("RouteConfiguration", name);
+  const envoy = table("envoy")
+    .set(RUNTIME_TYPE_URL, { ...withoutResources(RUNTIME_TYPE_URL), standIn })
+    .set(SECRET_TYPE_URL, withoutResources(SECRET_TYPE_URL));
+  return { envoy, grpc: table("grpc"), dubbo: table("dubbo") };
+}
+
+/** An Envoy's bootstrap may ask for such a type over ADS, where a refusal would end all types. */
+function withoutResources(typeUrl: string): ServedType {
+  const empty = Collection.empty(typeUrl);
+  const rules = { wildcard: false, complete: false, isForeign: true, priority: XDS_TYPES.length };
+  return { collection: () => empty, empty, ...rules };
 }
 
 function resolve(

@@ -98,6 +98,7 @@ export class Session<Request> implements SessionInfo {
   #openingDue: boolean;
   #idleMessage: Message | undefined;
   #reason: string | undefined;
+  #refusal: string | undefined;
 
   constructor(options: SessionOptions<Request>) {
     this.#options = options;
@@ -192,6 +193,10 @@ export class Session<Request> implements SessionInfo {
 
   get isAnswered(): boolean {
     return this.#machine.replySummary().complete;
+  }
+
+  get refusal(): string | undefined {
+    return this.#refusal;
   }
 
   get blocks(): Blocks | undefined {
@@ -311,7 +316,7 @@ export class Session<Request> implements SessionInfo {
     if (this.blocks && this.blocks !== blocks) this.#membership.recordReport(this.blocks);
     this.#transitions.update(this.#machine.transition);
     if (!received.ok) {
-      this.#reason = received.message;
+      this.#reason = this.#refusal = received.message;
       const { ok: _, ...status } = received;
       return stream.end(status);
     }

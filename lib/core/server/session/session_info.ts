@@ -116,6 +116,8 @@ export interface SessionInfo {
   readonly acknowledged?: DesiredState | undefined;
   /** Whether everything for the desired state was sent and answered. */
   readonly isAnswered?: boolean;
+  /** Why the stream was ended because of a request, such as one for an unsupported type. */
+  readonly refusal?: string | undefined;
   /** The latest report of a peer that gives verdicts. */
   readonly blocks?: Blocks | undefined;
   /** Returns the session's rollout state, or undefined before its first request. */

@@ -11,6 +11,7 @@ import type { ClientViews } from "../../view/client_views.ts";
 import { DubboStartups } from "./dubbo_startup.ts";
 import type { PushStream } from "../../net/grpc/push_stream.ts";
 import type { Sender } from "../../net/grpc/sender.ts";
+import { type RefusedPeer, RefusedPeers } from "./refused_peers.ts";
 import { type Sibling, Siblings } from "./siblings.ts";
 import {
   Session,
@@ -56,6 +57,7 @@ export class Sessions implements Disposable {
   readonly withholding: Withholding = new Withholding();
   readonly #options: SessionsOptions;
   readonly #live = new Map<number, LiveSession>();
+  readonly #refused: RefusedPeers;
   readonly #observer: SessionObserver;
   readonly #assignments: WaveAssignments;
   readonly #starts = new DubboStartups();
@@ -68,7 +70,9 @@ export class Sessions implements Disposable {
   constructor(options: SessionsOptions) {
     this.#options = options;
     this.#runId = options.clock.now().toString(36);
-    this.#observer = combineObservers(options.observer, new Siblings(() => this.#live.values()));
+    this.#refused = new RefusedPeers(options.clock);
+    const siblings = new Siblings(() => this.#live.values());
+    this.#observer = combineObservers(options.observer, siblings, this.#refused);
     this.#assignments = new WaveAssignments(options.targets, options.views, options.onViewUsed);
     this.#subscription = options.targets.subscribe(() => {
       this.#assignments.update();
@@ -214,6 +218,11 @@ export class Sessions implements Disposable {
   /** Returns the live sessions, oldest first. */
   list(): SessionInfo[] {
     return [...this.#live.values()].map(({ info }) => info);
+  }
+
+  /** Returns the clients that keep making a request which ends their stream. */
+  refused(): RefusedPeer[] {
+    return this.#refused.list(() => this.list());
   }
 
   [Symbol.dispose](): void {

@@ -115,6 +115,13 @@ fullTest("problems: an instance shows each kind in its status and on its page", 
     await bothShow(edge.admin, "held", /would remove 20 of/, /snapshots confirm/);
   });
 
+  await t.step("peerRefused", async () => {
+    const edge = await start({ services: [service("a")] });
+    const typeUrl = "type.googleapis.com/envoy.config.core.v3.TypedExtensionConfig";
+    using _ = await connectPeer(edge.address, { id: "web", userAgentName: "envoy" }, { typeUrl });
+    await bothShow(edge.admin, "peerRefused", /client web at \S+ gets nothing.*ExtensionConfig/);
+  });
+
   await t.step("withheld, blocked, unread, filtered and site", async () => {
     const address = `127.0.0.1:${freePort()}`;
     const from = [{ source: "fra", namespaces: ["shop"] }];
