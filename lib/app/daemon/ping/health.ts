@@ -1,8 +1,8 @@
-/** The step of `ping` for a service none of whose backends passes its health check. Does no I/O. */
+/** What `ping` concludes from a service's health checks. Does no I/O. */
 import { type CheckStep, failed, warning } from "../../../core/plugin/diagnosis/step.ts";
 import type { Delivered, Origin, ServedEndpoint } from "./destination.ts";
 import { primarySteps } from "./primary.ts";
-import type { EndpointReport } from "./report.ts";
+import type { EndpointReport, EndpointResult } from "./report.ts";
 
 const NONE_PASSES = "no backend passes its health check";
 
@@ -27,6 +27,27 @@ export function healthSteps(
   const remedy = "repair the backends, or correct the service's `healthCheck`; to tell which, " +
     "run ping with a --path that callers use";
   return [failed("health", detail, remedy)];
+}
+
+/** A silent address is no sign of NAT if the backend does not answer at its own site either. */
+export function withCheckedCause(
+  key: string,
+  { address, isUnhealthy, origin }: ServedEndpoint,
+  verdict: EndpointResult,
+): EndpointResult {
+  if (verdict.cause !== "noRoute") return verdict;
+  const isReported = origin.members.some(({ isConnected, problems }) =>
+    isConnected && problems.some((one) => one.subject === key && one.unhealthy?.includes(address))
+  );
+  if (!(isUnhealthy || origin.nonePasses || isReported || reportsNonePassing(origin, key))) {
+    return verdict;
+  }
+  return {
+    ...verdict,
+    cause: "deadBackend",
+    detail: `it does not answer, and fails the health check at ${origin.name} too`,
+    remedy: "start the backend, or correct the endpoint or its firewall at the site",
+  };
 }
 
 /** The last report of a site that is away may be of any age. */

@@ -2,6 +2,9 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { followRequest } from "../../../../lib/app/daemon/ping/follow.ts";
 import { problemsOf, siteOrigin } from "../../../../lib/app/daemon/ping/origins.ts";
+import { failure } from "../../../../lib/app/daemon/ping/verdicts.ts";
+import { TO_CLUSTER_ANNOTATION } from "../../../../lib/base/model/cluster_move.ts";
+import { withoutReadyPod } from "../../../../lib/base/model/service_clash.ts";
 import { failed } from "../../../../lib/core/plugin/diagnosis/step.ts";
 
 const PORT = { name: "http", number: 80, protocol: "HTTP" };
@@ -30,10 +33,11 @@ interface Situation {
   readonly owners?: readonly string[];
   readonly delivered?: object;
   readonly request?: object;
+  /** The verdict on the endpoint. */
+  readonly dialled?: object;
 }
 
-/** Returns the result, and a line for each step that is not `ok`. */
-async function follow(sites: readonly object[], situation: Situation = {}): Promise<string> {
+function report(sites: readonly object[], situation: Situation) {
   const origins = (situation.owners ?? ["fra"]).map((name) => siteOrigin(name, sites));
   const place = { address: "192.0.2.1", port: 80, servicePort: PORT };
   const endpoints = [{ ...place, origin: origins[0], workload: { labels: {}, network: "" } }];
@@ -46,15 +50,20 @@ async function follow(sites: readonly object[], situation: Situation = {}): Prom
   };
   const tester = {
     mesh: () => Promise.resolve([]),
-    dial: () => Promise.resolve([{ status: "ok", detail: "accepted" }]),
+    dial: () => Promise.resolve([situation.dialled ?? { status: "ok", detail: "accepted" }]),
     isStaged: () => false,
   };
   const request = { service: "pay", timeout: 1, callerNamespace: "web", ...situation.request };
-  const report = await followRequest(request, destination, tester);
-  assertEquals(report.endpoints.length, 1, "the other steps are still taken");
-  const findings = report.steps.filter(({ status }) => status !== "ok")
+  return followRequest(request, destination, tester);
+}
+
+/** Returns the result, and a line for each step that is not `ok`. */
+async function follow(sites: readonly object[], situation: Situation = {}): Promise<string> {
+  const { result, steps, endpoints } = await report(sites, situation);
+  assertEquals(endpoints.length, 1, "the other steps are still taken");
+  const findings = steps.filter(({ status }) => status !== "ok")
     .map(({ status, step, detail }) => `${status} ${step}: ${detail}`);
-  return [report.result, ...findings].join("\n");
+  return [result, ...findings].join("\n");
 }
 
 const FAILS = /^failed\nfailed delivery: an edit may not have applied: fra: [^\n]*$/;
@@ -122,5 +131,23 @@ Deno.test("ping --from: goes on after a sink has blocked an edit, and says so on
   assertEquals(
     await follow([site("fra", [blocked("ServiceEntry shop/pay")])], { delivered }),
     "failed\nfailed delivery: the sink has blocked it",
+  );
+});
+
+Deno.test("ping: the file's shares do not count while the machines stand in for the pods", async () => {
+  const { reason: message, remedy } = withoutReadyPod({ service: "shop/pay", share: 100 });
+  const standIn = { kind: "tolerated", severity: "warning", subject: "shop/pay", message, remedy };
+  const annotations = { [TO_CLUSTER_ANNOTATION]: "100" };
+  const service = { ...SERVICE, hosts: ["pay.shop.svc.cluster.local"], annotations };
+  const verdictOn = async (problems: object[]) => {
+    const { result, steps } = await report([site("fra", problems)], {
+      delivered: { service },
+      dialled: failure("refused", "refused"),
+    });
+    return [result, steps.some(({ detail }) => detail.includes("100% to the Kubernetes"))];
+  };
+  assertEquals(
+    [await verdictOn([]), await verdictOn([standIn])],
+    [["passed", true], ["failed", false]],
   );
 });

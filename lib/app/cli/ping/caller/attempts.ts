@@ -17,6 +17,8 @@ export interface FailingPort {
   readonly attempts: Attempts;
   /** Whether `attempts` are those between the two readings. Otherwise they are all so far. */
   readonly isRecent: boolean;
+  /** Set if `attempts` are those of one endpoint, as `address:port`. Others work. */
+  readonly endpoint?: string | undefined;
   /** Set if the cause is that this many connections are open, which is the proxy's limit. */
   readonly reachedLimit?: number | undefined;
 }
@@ -26,6 +28,9 @@ type Reading = readonly ProxyTarget[];
 
 /** The time between the two readings, in milliseconds. */
 export const COUNT_INTERVAL = 2000;
+
+/** Fewer failures at one of several endpoints may be chance, where some requests always fail. */
+const MIN_ENDPOINT_FAILURES = 5;
 
 /** A proxy counts requests only where it speaks HTTP. */
 export function attemptsOf(counts: HostCounts, { routeType }: ServedTarget): Attempts {
@@ -99,7 +104,25 @@ export function failingPorts(
     if (haveAllFailed(recent) && !isBackendsOwn) {
       return [{ target, attempts: recent, isRecent: true }];
     }
-    return haveAllFailed(attempts) ? [{ target, attempts, isRecent: false }] : [];
+    if (haveAllFailed(attempts)) return [{ target, attempts, isRecent: false }];
+    return [...now].flatMap(([id, host]) => failingEndpoint(target, before.get(id), host, recent))
+      .slice(0, 1);
+  });
+}
+
+/** `ofPort` are the recent attempts at all endpoints. If none succeeds, the requests may be at fault. */
+function failingEndpoint(
+  target: ServedTarget,
+  before: HostCounts | undefined,
+  host: ProxyHost,
+  ofPort: Attempts,
+): FailingPort[] {
+  if (host.isEjected) return [];
+  const growth = ofPort.succeeded > 0 ? growthOf(before, host) : undefined;
+  return [growth, host].flatMap((counts) => {
+    const attempts = counts && attemptsOf(counts, target);
+    if (attempts?.succeeded !== 0 || attempts.failed < MIN_ENDPOINT_FAILURES) return [];
+    return { target, attempts, isRecent: counts === growth, endpoint: placeOf(host) };
   });
 }
 

@@ -156,6 +156,9 @@ function reasonToWait(
 ): string | undefined {
   if (edit !== undefined) return `because ${EDITS[edit]}`;
   if (served === undefined) return undefined;
+  // With `--from`, a site that is disconnected is a warning. No edit can come from it.
+  const sites = steps.filter(({ step }) => step === "site");
+  if (sites.length > 0 && sites.every(({ status }) => status === "warning")) return undefined;
   // Requests are too irregular for a later, quiet reading to show that they work again.
   if (hasFailure(caller) && !caller.some(mayChange)) return undefined;
   const delivery = steps.filter(({ step }) => step === "delivery");

@@ -94,7 +94,7 @@ export function compareProxy(input: CompareInput): CallerStep[] {
 }
 
 function failingStep(
-  { target, attempts: { unit, failed: count }, isRecent, reachedLimit }: FailingPort,
+  { target, attempts: { unit, failed: count }, isRecent, endpoint, reachedLimit }: FailingPort,
   { service, proxy, howToSend }: CompareInput,
 ): CallerStep {
   if (reachedLimit !== undefined) {
@@ -105,7 +105,9 @@ function failingStep(
     return { ...failed(CALLER_STEP, detail, remedy), isFinal: true };
   }
   const period = isRecent ? `in the last ${COUNT_INTERVAL / 1000}s` : "so far";
-  const detail = `${proxy.text} has tried ${plural(count, unit)} to port ${target.port} ` +
+  const destination = endpoint === undefined ? "" : `the endpoint ${endpoint} of `;
+  const detail =
+    `${proxy.text} has tried ${plural(count, unit)} to ${destination}port ${target.port} ` +
     `${period}, and none has succeeded`;
   if (target.share !== undefined) {
     const remedy = `${shareRemedy(target)}; if that is over, ${howToSend(service.targets[0]!)}`;
@@ -116,9 +118,12 @@ function failingStep(
     ? "check that `tunnel.networkPolicy.from` in the receiver's chart admits the pod (by default, " +
       "only its `namespaces` are admitted), and any other NetworkPolicies and firewalls"
     : "check the NetworkPolicies and firewalls between the pod and the endpoints";
-  const causes = unit === "request"
+  const ofPort = unit === "request"
     ? `${firewalls}, the port's protocol, and the backends' own errors, which --path shows`
     : firewalls;
+  const causes = endpoint === undefined
+    ? ofPort
+    : "repair that backend or the way to it, or take it out with `drain: true`";
   const remedy = isRecent ? causes : `${causes}; if that is over, ${howToSend(target)}`;
   return { ...failed(CALLER_STEP, detail, remedy), isFinal: true };
 }

@@ -108,12 +108,27 @@ Deno.test("ping --from: counts the connections of a TCP port", async () => {
 
 Deno.test("ping --from: only the endpoints of both readings show growth", async () => {
   const both = having(requests(A, 50, 2), requests(B, 9, 0));
-  assertMatch(await twice(BOTH, both, having(requests(A, 50, 7), requests(B, 10, 0))), WARNS);
+  assertMatch(await twice(BOTH, both, having(requests(A, 50, 6), requests(B, 10, 0))), WARNS);
   assertMatch(await twice({}, both, having(requests(A, 51, 3))), WARNS);
   const joined = having(requests(A, 50, 2), requests(B, 0, 4));
   assertMatch(await twice(BOTH, having(requests(A, 50, 2)), joined), WARNS);
   const returned = having(requests(A, 50, 2), requests(B, 0, 1));
   assertMatch(await twice(BOTH, both, returned), WARNS);
+});
+
+Deno.test("ping --from: the successes of one endpoint do not hide that another only fails", async () => {
+  const names = (period: string) =>
+    new RegExp(
+      `^failed: .* to the endpoint ${A}:8080 of port 80 ${period}, and none .*drain: true`,
+    );
+  const never = having(requests(A, 0, 8), requests(B, 12, 0));
+  assertMatch(await twice(BOTH, never, never), names("so far"));
+
+  const before = having(requests(A, 50, 2), requests(B, 9, 0));
+  const after = (a: object, b: object) => twice(BOTH, before, having(a, b));
+  assertMatch(await after(requests(A, 50, 7), requests(B, 10, 0)), names("in the last 2s"));
+  assertMatch(await after(requests(A, 51, 9), requests(B, 15, 5)), WARNS, "one path fails");
+  assertMatch(await after(requests(A, 50, 9), requests(B, 9, 7)), WARNS, "only that is called");
 });
 
 Deno.test("ping --from: the successes of one port do not hide the failures of another", async () => {

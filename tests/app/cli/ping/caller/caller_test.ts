@@ -4,7 +4,12 @@ import { untilAgreed } from "../../../../../lib/app/cli/ping/caller/caller.ts";
 import { CallerError } from "../../../../../lib/app/cli/ping/caller/caller_error.ts";
 import { pingReport } from "../../../../../lib/app/daemon/ping/report.ts";
 import { isInStages } from "../../../../../lib/app/daemon/ping/stages.ts";
-import { type CheckStep, failed, ok } from "../../../../../lib/core/plugin/diagnosis/step.ts";
+import {
+  type CheckStep,
+  failed,
+  ok,
+  warning,
+} from "../../../../../lib/core/plugin/diagnosis/step.ts";
 import { failureOf } from "../rig.ts";
 
 const TIMEOUT = 15_000;
@@ -45,6 +50,13 @@ Deno.test("ping --from: waits for an edit, and fails if a difference remains", a
   const { report, time } = await run(() => DIFFERS);
   assertEquals([report.result, failureOf(report)], ["failed", "caller: it differs; wait"]);
   assertEquals(Math.ceil(time / 1000), TIMEOUT / 1000);
+});
+
+Deno.test("ping --from: waits for no edit while every site is disconnected", async () => {
+  const away = warning("site", "fra declares it, but is disconnected", "start its edge");
+  const waits = async (...sites: CheckStep[]) =>
+    (await run(() => DIFFERS, undefined, 0, () => sites)).time > 0;
+  assertEquals([await waits(away), await waits(away, ok("site", "ams"))], [false, true]);
 });
 
 Deno.test("ping --from: does not pass while an edit is in stages", async () => {
