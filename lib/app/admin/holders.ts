@@ -7,6 +7,7 @@ import type { DeliveryState } from "./services_schema.ts";
 import { changedServices, type CollectionOfKind, type Service } from "./changed_services.ts";
 import type { State } from "./shown_state.ts";
 import type { PageInput } from "./page_input.ts";
+import { needingUnaccepted } from "./unaccepted_resources.ts";
 import { Blocks, isFault } from "../../base/model/blocks.ts";
 import { serviceOf } from "../../base/model/cluster_move.ts";
 import { entriesOf } from "../../core/rollout/overlay.ts";
@@ -99,6 +100,9 @@ export function* holdingOf(
   const isUnconfirmed = hasAcceptedAll(consumer)
     ? () => false
     : yield* changedServices(acceptedBy(consumer), resourcesOf(desired.view));
+  const isAffected = kind === "envoy" && member?.refusal !== undefined
+    ? yield* needingUnaccepted(consumer, desired.view)
+    : () => true;
   const { blocks = Blocks.NONE } = consumer;
   const accepted = consumer.accepted?.(kind === "istio" ? "ServiceEntry" : "Cluster");
   const offered = desired.view.collections.get("ServiceEntry");
@@ -114,7 +118,9 @@ export function* holdingOf(
     if (blocks.omitted > 0) {
       return holding("unknown", "warn", "Unknown", "It blocks more objects than it can list");
     }
-    if (isUnconfirmed(service)) return member?.refusal === undefined ? PENDING : REJECTED;
+    if (isUnconfirmed(service) && isAffected(service)) {
+      return member?.refusal === undefined ? PENDING : REJECTED;
+    }
     // A direct client has clusters instead of ServiceEntries.
     const hasIt = kind === "istio"
       ? accepted?.get(name) !== undefined
