@@ -4,14 +4,19 @@ import { PROBE, PROBE_LIFETIME } from "../../../lib/kubernetes/sink/ambient/prob
 import { ClusterWriter } from "../../comparison/cluster_writer.ts";
 import { prepareThread } from "../../comparison/process.ts";
 import { Simulation } from "../../comparison/simulation.ts";
-import type { IstioObject } from "../../comparison/streams.ts";
+import { type IstioObject, SiteStream } from "../../comparison/streams.ts";
 import { addressesIn, entry, REACTION_TIME, rule, TLS } from "../../comparison/tls_service.ts";
+import { Unreplicated } from "../../comparison/unreplicated.ts";
 import { section } from "../../interop/lib/guide.ts";
 import { fullTest } from "../../scale.ts";
 import { ENTRIES, Istiod } from "../replica/receiver/ambient_mesh.ts";
 
 const ADDRESS = "10.1.0.1";
 const PAY = [entry(ADDRESS), rule(TLS)];
+const WITHOUT_WAYPOINT = [
+  [{ ...PAY[0]!, labels: { "istio.io/use-waypoint": "wayponit" } }, PAY[1]!],
+  PAY.map((one) => ({ ...one, name: "bank/pay" })),
+];
 
 class Edge extends AsyncDisposableStack {
   readonly time = this.use(new Simulation());
@@ -83,14 +88,40 @@ fullTest("ambient sink: an entry whose edit changes its waypoint waits again", a
   await edge.istiod.addWaypoint();
   edge.write(PAY);
   await edge.writer.start();
-  const mistyped = [{ ...PAY[0]!, labels: { "istio.io/use-waypoint": "wayponit" } }, PAY[1]!];
-  for (const file of [mistyped, PAY.map((one) => ({ ...one, name: "bank/pay" }))]) {
+  for (const file of WITHOUT_WAYPOINT) {
     assertEquals(await edge.served(), [ADDRESS]);
     edge.write(file);
     assertEquals(await edge.served(), []);
     edge.write(PAY);
   }
 });
+
+for (const mode of ["separate", "merge"] as const) {
+  fullTest(
+    `ambient sink: with \`replicated: false\` and ${mode} hosts, a site's edit waits`,
+    async () => {
+      await using stack = new AsyncDisposableStack();
+      const time = stack.use(new Simulation());
+      stack.use(prepareThread());
+      const istiod = new Istiod();
+      await istiod.addWaypoint();
+      const receiver = stack.use(new Unreplicated(time, mode, istiod.cluster));
+      await receiver.start();
+      const site = stack.adopt(new SiteStream("a", PAY), (one) => one.leave());
+      receiver.process.accept(site);
+      const served = async () => {
+        await time.sleep(REACTION_TIME);
+        return addressesIn(await receiver.objects());
+      };
+      for (const file of WITHOUT_WAYPOINT) {
+        assertEquals(await served(), [ADDRESS]);
+        site.publish(file);
+        assertEquals(await served(), []);
+        site.publish(PAY);
+      }
+    },
+  );
+}
 
 Deno.test("ambient: the guide's export of hand-written objects leaves out the probe", async () => {
   const text = await section("moving.md", "Take over hand-written objects");
