@@ -159,6 +159,7 @@ export function adminSourcesOf(parts: ReportedParts): AdminServiceSources {
     served: (id) =>
       sources().backend.publishesSources ? parts.delivery.overlay.find(id) : undefined,
     withheld: () => parts.delivery.sessions.withholding.reasons,
+    refusedPeers: () => parts.delivery.sessions.refused(),
     alerts: () => alertsOf(parts),
     notices: () => parts.alerting.webhook.counts,
     reload: () => parts.files.state,
