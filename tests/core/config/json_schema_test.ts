@@ -48,7 +48,7 @@ Deno.test("example config: the commented-out settings are valid", () => {
 });
 
 const BRIEF_CHECK = "{ name: a, ports: { name: http, number: 80, protocol: HTTP }, " +
-  "endpoints: [127.0.0.1], healthCheck: { http: /healthz } }";
+  "endpoints: [127.0.0.1], healthCheck: { http: /healthz, tls: false } }";
 
 const ENVIRONMENT: Readonly<Record<string, string>> = { SITE: "fra", PROXY_PASSWORD: "secret" };
 
