@@ -52,6 +52,8 @@ export interface TlsDestination<Own extends Change> {
   rulesFor(host: string): Iterable<ServedRule>;
   /** Returns the hosts of the served entries of the changes' sources. */
   ownHosts(): Iterable<string>;
+  /** Whether an entry stays without a change although its source lacks it, as an inherited one may. */
+  isUnsent?(entry: TrafficObject): boolean;
   /** Whether a wanted entry takes the hosts of served ones from another source. Default: no. */
   changesOwner?(served: readonly Own[], wanted: Own): boolean;
   /** Returns the hosts that are served for an entry although the changes take it for new. */

@@ -135,7 +135,7 @@ export class TlsVersions<Own extends Change> {
     const made = own.filter((change) => !this.#pending(change));
     served.entries.push(entry);
     next.entries.push({ ...this.#entryOf(object, host, made), keptFor }, ...additions);
-    wanted.entries.push(this.#entryOf(object, host, own));
+    if (!this.#at.isUnsent?.(object)) wanted.entries.push(this.#entryOf(object, host, own));
   }
 
   /** Returns a served entry once for each written WorkloadEntry that it selects, with only that. */

@@ -112,6 +112,10 @@ export class ClusterDestination implements Destination<PlannedChange> {
     return servedRulesFor(this.#view.objects, this.#view.owner, host);
   }
 
+  isUnsent({ name, isForeign }: TrafficObject): boolean {
+    return !isForeign && this.#view.desired.get(SERVICE_ENTRY)?.get(name) === undefined;
+  }
+
   changesOwner(served: readonly PlannedChange[], wanted: PlannedChange): boolean {
     return this.#takeovers?.takeoverOf(served, [wanted])?.changesOwner === true;
   }
