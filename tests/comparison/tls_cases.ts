@@ -255,4 +255,32 @@ export const TLS_CASES: Readonly<Record<string, FixedCase>> = {
     ],
     expected: { endpoints: ["a1"], encrypted: [] },
   },
+  "a disconnected member with TLS leaves such a host while its owner is disconnected too": {
+    mode: "merge",
+    wildcard: "new",
+    hasTls: true,
+    events: [
+      { do: "join", site: "a" },
+      { do: "join", site: "c", name: "all", host: "new", rule: 1 },
+      { do: "join", site: "b", rule: 1 },
+      { do: "disconnect", site: "b" },
+      { do: "disconnect", site: "a" },
+      { do: "edit", site: "c", rule: 0 },
+    ],
+    expected: { endpoints: ["a1"] },
+  },
+  "an heir whose edit of a port is blocked keeps the TLS of the inherited port": {
+    mode: "merge",
+    ports: 2,
+    hasTls: true,
+    events: [
+      { do: "join", site: "c", rule: 1 },
+      { do: "join", site: "b" },
+      { do: "join", site: "a", rule: 1 },
+      { do: "rename", site: "a", name: "pos-a" },
+      { do: "edit", site: "a", port: 9900 },
+      { do: "leave", site: "c" },
+    ],
+    expected: { owners: ["a"], encrypted: [8001, 9000] },
+  },
 };

@@ -4,6 +4,7 @@
  * only one replica's write takes effect.
  */
 import type { ReplicaContext } from "./delivery.ts";
+import { removeExposedMembers } from "./absent_tls.ts";
 import { AbsentPlacements } from "./absent_placements.ts";
 import { planWithdrawal, type SharedEntry } from "./sharing/withdrawal.ts";
 import { listSharedHosts } from "./sharing/list_hosts.ts";
@@ -135,6 +136,7 @@ export class SharedHosts {
       });
     }
     failures.push(...await this.#placements.remove(entries));
+    failures.push(...await removeExposedMembers(entries, this.#context));
     this.#failures = failures;
     if (failures.length > 0) this.#nextWrite = this.#context.cluster.clock.now() + RETRY_AFTER;
   }

@@ -13,6 +13,7 @@ import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { hasTls } from "../../../core/safety/resolve/exposed_entries.ts";
 import { addsPortFor, findNeededTls, hasTlsFor } from "../../../sources/hosts/shared_tls.ts";
 import { type ClusterChange, withReferences } from "../../sink/live/cluster_change.ts";
+import type { ObjectIndex } from "../../sink/live/object_index.ts";
 import {
   isGone,
   type LiveObject,
@@ -97,38 +98,48 @@ const AWAITS_MEMBER = stagedCause(
 );
 
 /**
- * A member leaves a host that does not encrypt its calls, but only while it is connected. Finds the
- * endpoints of the other members that need TLS, which neither a served nor a wanted rule gives them.
+ * A member leaves a host that does not encrypt its calls, but only while it is connected. Returns the
+ * endpoints that the other members would have in an entry, if they need TLS that neither a served
+ * rule nor one of the owner's `wanted` rules gives them.
  */
+export function exposedWorkloadsIn(
+  change: ClusterChange,
+  objects: ObjectIndex,
+  sites: Pick<OtherSites, "siteFacts">,
+  wanted: (host: string) => readonly Resource[] = () => [],
+): LiveObject[] {
+  const { selector } = change.resource ? summarizeDesired(change.resource) : change.live!;
+  const id = selector?.[SELECTOR_KEY];
+  const namespace = namespaceOf(change.name);
+  const factsOf = (one: LiveObject) => sites.siteFacts(ownerNameOf(one)!);
+  const absent = (id === undefined ? [] : [...workloadsFor(objects, namespace, id)])
+    .filter((one) => one.owner !== change.live?.owner && factsOf(one)?.isConnected === false);
+  if (absent.length === 0) return [];
+  const { before, after } = withReferences(change);
+  const { hosts, ports, exportTo } = after ?? before!;
+  const lacking = hosts.flatMap((host) => {
+    const patterns = [...coveringHosts(host)];
+    const versions = [
+      patterns.flatMap((one) => servedRulesFor(objects, undefined, one)),
+      patterns.flatMap(wanted).flatMap(readRule),
+    ].map((rules) => new RuleSet(rules));
+    const entry = { namespace, exportTo };
+    return ports.filter((port) => !versions.some((one) => one.encrypts({ host, entry, port })))
+      .map((port) => tlsMark(host, port));
+  });
+  return absent.filter((one) => lacking.some((mark) => factsOf(one)?.offers?.marks.has(mark)));
+}
+
+/** Applies {@link exposedWorkloadsIn} to an owner's served entries, and to those that it writes. */
 export function findExposedMembers(
   { owned, writes }: ClusterPlan,
   input: PlanInput,
   sites: OtherSites,
 ): ExposedMembers {
   const { objects, owner } = input;
-  const exposedIn = (change: ClusterChange): LiveObject[] => {
-    const id = (change.resource ? summarizeDesired(change.resource) : change.live!).selector
-      ?.[SELECTOR_KEY];
-    const namespace = namespaceOf(change.name);
-    const absent = (id === undefined ? [] : [...workloadsFor(objects, namespace, id)])
-      .filter((one) => ownerNameOf(one) !== owner)
-      .filter((one) => sites.siteFacts(ownerNameOf(one)!)?.isConnected === false);
-    if (absent.length === 0) return [];
-    const { before, after } = withReferences(change);
-    const { hosts, ports, exportTo } = after ?? before!;
-    const lacking = hosts.flatMap((host) => {
-      const patterns = [...coveringHosts(host)];
-      const versions = [
-        patterns.flatMap((one) => servedRulesFor(objects, undefined, one)),
-        patterns.flatMap((one) => sentFor(RULE, one, input)).flatMap(readRule),
-      ].map((rules) => new RuleSet(rules));
-      const entry = { namespace, exportTo };
-      return ports.filter((port) => !versions.some((one) => one.encrypts({ host, entry, port })))
-        .map((port) => tlsMark(host, port));
-    });
-    const marksOf = (one: LiveObject) => sites.siteFacts(ownerNameOf(one)!)?.offers?.marks;
-    return absent.filter((one) => lacking.some((mark) => marksOf(one)?.has(mark)));
-  };
+  const exposedIn = (change: ClusterChange): LiveObject[] =>
+    exposedWorkloadsIn(change, objects, sites, (host) => sentFor(RULE, host, input))
+      .filter((one) => ownerNameOf(one) !== owner);
   // A member's plan counts the entry that it has joined among its own.
   const served = owned.filter((one) => one.selector && objects.get(SERVICE_ENTRY, one.name) === one)
     .flatMap((live) => exposedIn({ ...live, live }));
