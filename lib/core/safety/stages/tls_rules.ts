@@ -9,7 +9,7 @@ import { cachedByIdentity } from "../../../base/util/cached_by_identity.ts";
 import type { Resource } from "../../../base/model/resource.ts";
 import { coveringHosts } from "../../convert/analysis/visibility_index.ts";
 import { decodeObject, NO_SPEC } from "../../snapshot/decode_object.ts";
-import { type Caller, callersOf, type Rule, ruleOf, RuleSet } from "../tls/rule_set.ts";
+import { callersOf, type Rule, ruleOf, RuleSet, type TlsCaller } from "../tls/rule_set.ts";
 import { type LabelFilters, viewKeyOf } from "../tls/views.ts";
 import { decodeEntries, entryHosts, type RuleSpec } from "./edit.ts";
 import { encode } from "./encode.ts";
@@ -104,7 +104,7 @@ class Union {
   }
 
   /** Gives a caller the TLS that it gets from the other side's `rule`. */
-  include(rule: StagedRule, caller: Caller): void {
+  include(rule: StagedRule, caller: TlsCaller): void {
     const applied = this.#own.appliedTo(caller);
     if (applied.length > 0 && this.#lacking(rule, applied).length === 0) return;
     const hasScope = (one: StagedRule): boolean =>

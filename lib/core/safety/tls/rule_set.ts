@@ -36,7 +36,7 @@ export interface Rule extends ScopedRule, RulePolicies {
 }
 
 /** The workloads of a namespace that one `selector` selects. With "", those that none selects. */
-export interface Caller extends Call {
+export interface TlsCaller extends Call {
   readonly selector: string;
   /** The objects that their istiod has. */
   readonly view: View;
@@ -93,7 +93,7 @@ export class RuleSet<Own extends Rule = Rule> {
     return [...coveringHosts(host)].flatMap((pattern) => this.#byHost.get(pattern) ?? []);
   }
 
-  appliedTo(caller: Caller): Own[] {
+  appliedTo(caller: TlsCaller): Own[] {
     const candidates = this.covering(caller.host)
       .filter(({ labels }) => caller.view(labels))
       .filter(({ selector }) => selector === "" || selector === caller.selector);
@@ -102,7 +102,7 @@ export class RuleSet<Own extends Rule = Rule> {
     return selective.length > 0 ? selective : applied;
   }
 
-  encryptionOf(caller: Caller, port: number): Encryption {
+  encryptionOf(caller: TlsCaller, port: number): Encryption {
     return new Set(
       this.appliedTo(caller).flatMap((rule) => {
         const names = ["", ...rule.subsets.map(({ name }) => String(name))];
@@ -138,7 +138,7 @@ export function callersOf(
   entry: EntryScope,
   rules: readonly Rule[],
   filters: LabelFilters = [],
-): Caller[] {
+): TlsCaller[] {
   const { namespace: service, labels } = entry;
   const views = viewsOf([labels ?? {}, ...rules.map(({ labels }) => labels)], filters)
     .filter((view) => labels === undefined || view(labels));

@@ -11,12 +11,12 @@ import type { StringMap } from "../../../base/wire/messages.ts";
 import { policiesOf } from "../rule_policies.ts";
 import { backendsOf, type DiallingEntry } from "./backends.ts";
 import {
-  type Caller,
   callersOf,
   type Encryption,
   type EntryScope,
   exceeds,
   type RuleSet,
+  type TlsCaller,
 } from "./rule_set.ts";
 import type { LabelFilters } from "./views.ts";
 
@@ -35,7 +35,7 @@ export interface Version<Entry extends CalledEntry = CalledEntry> {
 
 export interface WrongCall<Entry extends CalledEntry = CalledEntry> {
   readonly entry: Entry;
-  readonly caller: Caller;
+  readonly caller: TlsCaller;
   readonly port: number;
   /** Whether it lacks TLS. Otherwise it has TLS that its backend does not expect. */
   readonly isPlaintext: boolean;
@@ -93,7 +93,7 @@ export function* findWrongCalls<Entry extends CalledEntry>(
 }
 
 /** Returns a function that finds a caller's call in a version, by either key of its backend. */
-function finderIn({ entries, rules }: Version, caller: Caller, port: number) {
+function finderIn({ entries, rules }: Version, caller: TlsCaller, port: number) {
   const visible = (entriesByHost(entries).get(caller.host) ?? [])
     .filter((one) => isVisibleTo(one, caller.caller) && (!one.labels || caller.view(one.labels)));
   const calls = visible.map((entry) => ({
