@@ -78,7 +78,7 @@ for (const [kind, cases] of Object.entries(CASES)) {
   });
 }
 
-const file = (status) => `services:
+const file = (code) => `services:
   - name: till
     ports: ["15001/TLS"]
     endpoints: [192.0.2.1]
@@ -89,15 +89,15 @@ metadata: { name: closed }
 spec:
   hosts: [till]
   http:
-    - directResponse: { status: ${status} }
+    - redirect: { uri: /, redirectCode: ${code} }
 `;
 
 Deno.test("envoy limits: validate warns with file and line, unless the value has an error", async () => {
-  await using dir = await folder({ "warned.yaml": file(600), "invalid.yaml": file(601) });
+  await using dir = await folder({ "warned.yaml": file(304), "invalid.yaml": file(400) });
   const warned = await pinnace("validate", "--config", `${dir.path}/warned.yaml`);
   assertEquals(warned.code, 0);
   assertMatch(warned.stdout, /warned.yaml:3:\d+: warning: .*15001.*\[pinnace\/envoy-rejects\]/);
-  assertMatch(warned.stdout, /warned.yaml:12:\d+: warning: .*600.*\[pinnace\/envoy-rejects\]/);
+  assertMatch(warned.stdout, /warned.yaml:12:\d+: warning: .*304.*\[pinnace\/envoy-rejects\]/);
   const invalid = await pinnace("validate", "--config", `${dir.path}/invalid.yaml`);
   assertEquals(invalid.stdout.match(/(?<=invalid.yaml:12:\d+: )\w+/g), ["error"]);
 });

@@ -14,7 +14,7 @@ import {
   type StringMap,
   type TrafficPolicy,
 } from "../../../base/wire/messages.ts";
-import { legacyGatewayName } from "../rules/virtual_service/gateway_names.ts";
+import { replacementOfLegacyName } from "../rules/virtual_service/gateway_names.ts";
 import type { Path } from "../../../base/util/value_path.ts";
 import { backendFacts, certificateNamesOf, workloadEntryFacts } from "./backend_facts.ts";
 import { retryDeadlineOf, settingFacts, virtualHostsOf } from "./call_facts.ts";
@@ -218,7 +218,7 @@ function qualifyGateway(gateway: string, { namespace }: ReadContext): string {
   if (gateway === "mesh") return gateway;
   if (gateway.startsWith("./")) return `${namespace}/${gateway.slice(2)}`;
   if (gateway.includes("/")) return gateway;
-  return legacyGatewayName([gateway])?.replacement ?? `${namespace}/${gateway}`;
+  return replacementOfLegacyName(gateway) ?? `${namespace}/${gateway}`;
 }
 
 /** Adds the gateways and the ports of a route's matches to its targets, if every match names some. */

@@ -14,6 +14,8 @@ const INTERNAL_ANNOTATIONS = [
   "internal.istio.io/webhook-always-reject",
   "internal.istio.io/parent-namespace",
   "internal.istio.io/parents",
+  "internal.istio.io/gateway-semantics",
+  "internal.istio.io/service-account-name",
 ];
 
 const dryRun: Rule<unknown> = {

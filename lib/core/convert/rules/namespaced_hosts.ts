@@ -4,12 +4,8 @@ import { isIstioLabel, isPartialWildcard, isWildcardDomain, quote } from "./name
 import type { Path } from "../../../base/util/value_path.ts";
 import type { Report } from "./rule.ts";
 
-export interface HostContext {
-  /** In a Gateway, the namespace is optional and the host may be an IP address. */
-  readonly of: "gateway" | "sidecar";
-  /** Whether `~` (no namespace) is allowed, as in Gateways Istio generates from the Gateway API. */
-  readonly none?: boolean;
-}
+/** In a Gateway, the namespace is optional and the host may be an IP address. */
+export type HostContext = "gateway" | "sidecar";
 
 /** Reports a host that Istio rejects. */
 export function checkNamespacedHost(
@@ -19,7 +15,7 @@ export function checkNamespacedHost(
   report: Report,
 ): void {
   const slash = text.indexOf("/");
-  if (slash < 0 && use.of === "sidecar") {
+  if (slash < 0 && use === "sidecar") {
     return report({
       path,
       message: `host ${quote(text)} has no namespace`,
@@ -39,10 +35,9 @@ export function checkNamespacedHost(
   if (problem !== undefined) report({ path, ...problem });
 }
 
-function isNamespace(namespace: string, { of, none = false }: HostContext): boolean {
-  if (of === "gateway") {
-    return namespace === "*" || namespace === "." || (none && namespace === "~") ||
-      isIstioLabel(namespace);
+function isNamespace(namespace: string, use: HostContext): boolean {
+  if (use === "gateway") {
+    return namespace === "*" || namespace === "." || isIstioLabel(namespace);
   }
   // A "~" prefix excludes hosts. On its own it applies to all namespaces.
   const name = namespace.startsWith("~") ? namespace.slice(1) : namespace;
@@ -52,7 +47,7 @@ function isNamespace(namespace: string, { of, none = false }: HostContext): bool
 
 function hostProblem(
   host: string,
-  { of }: HostContext,
+  use: HostContext,
 ): { message: string; hint: string } | undefined {
   if (host === "*") return undefined;
   if (isPartialWildcard(host)) {
@@ -67,7 +62,7 @@ function hostProblem(
       hint: "use a fully qualified name such as orders.shop.svc.cluster.local",
     };
   }
-  if (isWildcardDomain(host) || (of === "gateway" && isAddress(host))) return undefined;
+  if (isWildcardDomain(host) || (use === "gateway" && isAddress(host))) return undefined;
   return {
     message: `invalid host ${quote(host)}`,
     hint: "use api.example.com or *.example.com; labels may contain letters, digits and '-'",

@@ -4,7 +4,7 @@
  */
 import type { Metadata } from "../../../base/wire/encode_resource.ts";
 import type { ServiceEntry } from "../../../base/wire/messages.ts";
-import { isAddress, isAddressOrPrefix } from "./syntax/addresses.ts";
+import { isAddress, isAddressOrPrefix, isBroad } from "./syntax/addresses.ts";
 import { METADATA_RULES } from "./metadata_rules.ts";
 import { exportToRule } from "./export_to.ts";
 import { declinesAllocation } from "../../../base/model/auto_address.ts";
@@ -94,6 +94,21 @@ function addressHint(address: string): string {
     ? "`addresses` are virtual IPs; put a backend in `endpoints`, or a name in `hosts`"
     : "use a value such as 10.0.0.1, 10.0.0.0/16 or 2001:db8::/32";
 }
+
+const broadAddress: Rule<ServiceEntry> = {
+  id: "istio/broad-address",
+  severity: "warning",
+  check: ({ spec }, report) => {
+    spec.addresses.forEach((address, index) => {
+      if (!isBroad(address)) return;
+      report({
+        path: ["addresses", index],
+        message: `${quote(address)} can let callers reach any destination on the service's ports`,
+        hint: "use the service's own addresses, or a narrower CIDR block",
+      });
+    });
+  },
+};
 
 const cidrResolution: Rule<ServiceEntry> = {
   id: "istio/cidr-resolution",
@@ -201,6 +216,7 @@ export const SERVICE_ENTRY_RULES: readonly Rule<ServiceEntry>[] = [
   host,
   hostPartialWildcard,
   address,
+  broadAddress,
   cidrResolution,
   portNameUnique,
   portNumberUnique,

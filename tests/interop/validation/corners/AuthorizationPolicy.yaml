@@ -451,3 +451,5 @@ spec:
   selector:
     matchLabels:
       app: '*'
+---
+spec: { action: DENY, rules: [{ from: [{ source: { trustDomains: [example.com] } }] }] }

@@ -238,3 +238,16 @@ spec: { host: a }
 ---
 metadata: { annotations: { internal.istio.io/parents: a } }
 spec: { host: a }
+---
+spec: { host: a, trafficPolicy: { loadBalancer: { backendUtilization: { weightExpirationPeriod: -1s } } } }
+---
+spec: { host: a, trafficPolicy: { loadBalancer: { backendUtilization: { weightUpdatePeriod: 0.099s } } } }
+---
+spec: { host: a, trafficPolicy: { loadBalancer: { backendUtilization: { weightUpdatePeriod: 0.1s } } } }
+---
+spec: { host: a, trafficPolicy: { loadBalancer: { backendUtilization: { metricNamesForComputingUtilization: [""] } } } }
+---
+spec: { host: a, trafficPolicy: { loadBalancer: { backendUtilization: {}, localityLbSetting: {} } } }
+---
+metadata: { annotations: { internal.istio.io/service-account-name: a } }
+spec: { host: a }

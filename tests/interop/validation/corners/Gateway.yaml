@@ -163,3 +163,47 @@ spec:
     - port: { number: 443, name: a, protocol: HTTPS }
       hosts: ["*"]
       tls: { mode: SIMPLE, credentialName: a, cipherSuites: ["\u05D0x", "üx"] }
+---
+metadata:
+  name: gate.example.com
+  annotations: { internal.istio.io/gateway-semantics: gateway }
+spec:
+  selector: { app: gate }
+  servers:
+    - { port: { number: 80, name: http, protocol: HTTP }, hosts: [~/nothing.example.com] }
+---
+spec:
+  servers:
+    - port: { number: 443, name: a, protocol: HTTPS }
+      hosts: ["*"]
+      tls: { mode: SIMPLE, credentialName: a, alpnProtocols: ["h2,http/1.1"] }
+---
+spec:
+  servers:
+    - port: { number: 443, name: a, protocol: HTTPS }
+      hosts: ["*"]
+      tls: { mode: SIMPLE, credentialName: a, alpnProtocols: [""] }
+---
+spec:
+  servers:
+    - port: { number: 443, name: a, protocol: HTTPS }
+      hosts: ["*"]
+      tls: { mode: SIMPLE, credentialName: a, alpnProtocols: [h2, h2] }
+---
+spec:
+  servers:
+    - port: { number: 443, name: a, protocol: HTTPS }
+      hosts: ["*"]
+      tls: { mode: SIMPLE, credentialName: a, alpnProtocols: ["${x*255}"] }
+---
+spec:
+  servers:
+    - port: { number: 443, name: a, protocol: HTTPS }
+      hosts: ["*"]
+      tls: { mode: SIMPLE, credentialName: a, alpnProtocols: ["${x*256}"] }
+---
+spec:
+  servers:
+    - port: { number: 443, name: a, protocol: HTTPS }
+      hosts: ["*"]
+      tls: { mode: PASSTHROUGH, alpnProtocols: [h2] }

@@ -178,3 +178,10 @@ spec: { egress: [{ hosts: [./*] }] }
 ---
 metadata: { annotations: { internal.istio.io/webhook-always-reject: "" } }
 spec: { egress: [{ hosts: [./*] }] }
+---
+spec:
+  workloadSelector: { labels: { app: a } }
+  ingress:
+    - port: { number: 443, name: a, protocol: HTTPS }
+      defaultEndpoint: 127.0.0.1:8080
+      tls: { mode: SIMPLE, serverCertificate: /a, privateKey: /b, alpnProtocols: [""] }

@@ -417,3 +417,9 @@ spec:
         status: 200
         body:
           string: ${x*103424}
+---
+spec: { hosts: [a.example.com], gateways: [mesh, shop/Not_A_Name], http: [{ directResponse: { status: 200 } }] }
+---
+spec: { hosts: [a.example.com], gateways: [mesh, gate.shop.svc], http: [{ directResponse: { status: 200 } }] }
+---
+spec: { hosts: [a.example.com], gateways: [mesh], http: [{ directResponse: { status: 600 } }] }

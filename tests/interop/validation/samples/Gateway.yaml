@@ -135,13 +135,12 @@ spec:
       hosts: [pass.example.com]
       tls: { mode: PASSTHROUGH, credentialName: pass, httpsRedirect: true }
 ---
-metadata:
-  name: gate.example.com
-  annotations: { internal.istio.io/gateway-semantics: gateway }
 spec:
   selector: { app: gate }
   servers:
-    - { port: { number: 80, name: http, protocol: HTTP }, hosts: [~/nothing.example.com] }
+    - port: { number: 443, name: https, protocol: HTTPS }
+      hosts: [alpn.example.com]
+      tls: { mode: SIMPLE, credentialName: alpn, alpnProtocols: [h2, http/1.1] }
 ---
 spec:
   selector: { app: gate }

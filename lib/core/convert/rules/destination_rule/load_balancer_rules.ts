@@ -1,7 +1,7 @@
 /** Rules for load balancer settings. Locality rules are in `locality_rules.ts`. */
 import type { LoadBalancerSettings } from "../../../../base/wire/istio.ts";
 import type { Int64 } from "../../../../base/wire/messages.ts";
-import { checkDuration } from "../syntax/durations.ts";
+import { checkDuration, toNanos } from "../syntax/durations.ts";
 import { LOCALITY_RULES } from "./locality_rules.ts";
 import { quote } from "../names.ts";
 import type { PartRule } from "../part_rules.ts";
@@ -114,6 +114,65 @@ const warmupDuration: BalancerRule = {
   },
 };
 
+const UTILIZATION_PERIODS = [
+  "weightStabilizationPeriod",
+  "weightExpirationPeriod",
+  "weightUpdatePeriod",
+] as const;
+
+/** Envoy's shortest `weightUpdatePeriod`, in nanoseconds. */
+const SHORTEST_UPDATE = 100_000_000n;
+
+const utilization: BalancerRule = {
+  id: "istio/backend-utilization",
+  severity: "error",
+  check: ({ backendUtilization }, report) => {
+    if (backendUtilization === undefined) return;
+    for (const key of UTILIZATION_PERIODS) {
+      const period = backendUtilization[key];
+      if (period === undefined || toNanos(period) >= 0n) continue;
+      report({
+        path: ["backendUtilization", key],
+        message: "duration must not be negative",
+        hint: "use a value such as 10s",
+      });
+    }
+    backendUtilization.metricNamesForComputingUtilization.forEach((name, index) => {
+      if (name !== "") return;
+      report({
+        path: ["backendUtilization", "metricNamesForComputingUtilization", index],
+        message: "the metric's name is empty",
+        hint: "remove it",
+      });
+    });
+  },
+};
+
+const utilizationIgnored: BalancerRule = {
+  id: "istio/backend-utilization-ignored",
+  severity: "warning",
+  check: (settings, report) => {
+    if (settings.backendUtilization === undefined) return;
+    const { weightUpdatePeriod } = settings.backendUtilization;
+    const nanos = weightUpdatePeriod === undefined ? 0n : toNanos(weightUpdatePeriod);
+    if (nanos > 0n && nanos < SHORTEST_UPDATE) {
+      report({
+        path: ["backendUtilization", "weightUpdatePeriod"],
+        message: "weights are updated at most every 100ms",
+        hint: "use 100ms or more",
+      });
+    }
+    for (const key of ["localityLbSetting", "zoneAwareLbSetting"] as const) {
+      if (settings[key] === undefined) continue;
+      report({
+        path: [key],
+        message: "with `backendUtilization`, traffic is not weighted by locality or zone",
+        hint: "remove one of them, unless you need only the failover",
+      });
+    }
+  },
+};
+
 /** Load balancers for which Istio applies warmup. */
 const WARMUP_BALANCERS: ReadonlySet<unknown> = new Set([
   undefined,
@@ -152,6 +211,8 @@ export const LOAD_BALANCER_RULES: readonly BalancerRule[] = [
   warmup,
   warmupDuration,
   warmupIgnored,
+  utilization,
+  utilizationIgnored,
   ...LOCALITY_RULES,
 ];
 

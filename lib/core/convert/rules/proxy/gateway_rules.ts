@@ -10,19 +10,15 @@ import { isHttp, isTls } from "../protocols.ts";
 import type { Rule } from "../rule.ts";
 import { SERVER_TLS_RULES } from "./server_tls_rules.ts";
 import { checkUnixPath, isUnix } from "../syntax/unix_sockets.ts";
-import type { Metadata } from "../../../../base/wire/encode_resource.ts";
 
 type ServerRule = PartRule<Server>;
-
-/** Annotation that marks the Gateways that Istio generates from the Kubernetes Gateway API. */
-const SEMANTICS_ANNOTATION = "internal.istio.io/gateway-semantics";
 
 const name: Rule<Gateway> = {
   id: "istio/gateway-name",
   severity: "error",
   of: "metadata",
   check: ({ metadata }, report) => {
-    if (isIstioLabel(metadata.name) || isFromGatewayApi(metadata)) return;
+    if (isIstioLabel(metadata.name)) return;
     const suggestion = suggestLabel(metadata.name.replaceAll(".", "-"));
     report({
       path: ["name"],
@@ -50,7 +46,7 @@ const servers: Rule<Gateway> = {
 const hosts: ServerRule = {
   id: "istio/gateway-host",
   severity: "error",
-  check: ({ hosts }, report, metadata) => {
+  check: ({ hosts }, report) => {
     if (hosts.length === 0) {
       report({
         path: ["hosts"],
@@ -58,8 +54,7 @@ const hosts: ServerRule = {
         hint: 'use "*" to accept the hosts of every VirtualService',
       });
     }
-    const use = { of: "gateway", none: isFromGatewayApi(metadata) } as const;
-    hosts.forEach((host, index) => checkNamespacedHost(["hosts", index], host, use, report));
+    hosts.forEach((host, index) => checkNamespacedHost(["hosts", index], host, "gateway", report));
   },
 };
 
@@ -149,8 +144,4 @@ export const GATEWAY_RULES: readonly Rule<Gateway>[] = [
 
 function* serversOf({ servers }: Gateway): Iterable<Located<Server>> {
   for (const [index, server] of servers.entries()) yield [["servers", index], server];
-}
-
-function isFromGatewayApi({ annotations }: Metadata): boolean {
-  return annotations[SEMANTICS_ANNOTATION] === "gateway";
 }

@@ -2,6 +2,7 @@
  * Rules for the TLS settings of a Gateway server or a Sidecar listener. Certificate rules are in
  * `server_certificate_rules.ts`.
  */
+import { Buffer } from "node:buffer";
 import type { ServerTLSSettings } from "../../../../base/wire/istio.ts";
 import { quote } from "../names.ts";
 import type { PartRule } from "../part_rules.ts";
@@ -81,6 +82,45 @@ const cipherSuiteRepeated: TlsRule = {
   },
 };
 
+/** The modes in which the proxy ends TLS with the user's settings, and so advertises protocols. */
+const ALPN_MODES: ReadonlySet<unknown> = new Set(["SIMPLE", "MUTUAL", "OPTIONAL_MUTUAL"]);
+
+const alpn: TlsRule = {
+  id: "istio/tls-alpn",
+  severity: "error",
+  check: ({ alpnProtocols }, report) => {
+    alpnProtocols.forEach((name, index) => {
+      if (name !== "" && !name.includes(",") && Buffer.byteLength(name) <= 255) return;
+      report({
+        path: ["alpnProtocols", index],
+        message: `invalid ALPN protocol ${quote(name)}`,
+        hint: "write each protocol as its own list item, of 1 to 255 bytes",
+      });
+    });
+  },
+};
+
+const alpnIgnored: TlsRule = {
+  id: "istio/tls-alpn-ignored",
+  severity: "warning",
+  check: ({ alpnProtocols, mode }, report) => {
+    if (alpnProtocols.length > 0 && !ALPN_MODES.has(mode)) {
+      report({
+        path: ["alpnProtocols"],
+        message: `mode ${mode} ignores \`alpnProtocols\``,
+        hint: "remove them, or use mode SIMPLE or MUTUAL",
+      });
+    }
+    forEachRepeated(alpnProtocols, (name) => name, (index) => {
+      report({
+        path: ["alpnProtocols", index],
+        message: `duplicate ALPN protocol ${quote(alpnProtocols[index]!)}`,
+        hint: "remove one",
+      });
+    });
+  },
+};
+
 const versions: TlsRule = {
   id: "pinnace/tls-versions",
   severity: "warning",
@@ -102,6 +142,8 @@ export const SERVER_TLS_RULES: readonly TlsRule[] = [
   oldVersion,
   cipherSuite,
   cipherSuiteRepeated,
+  alpn,
+  alpnIgnored,
   ...SERVER_CERTIFICATE_RULES,
   versions,
 ];

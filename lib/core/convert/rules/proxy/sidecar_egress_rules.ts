@@ -62,7 +62,7 @@ const hosts: ListenerRule = {
       });
     }
     hosts.forEach((host, index) => {
-      checkNamespacedHost(["hosts", index], host, { of: "sidecar" }, report);
+      checkNamespacedHost(["hosts", index], host, "sidecar", report);
     });
   },
 };

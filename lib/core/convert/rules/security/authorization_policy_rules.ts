@@ -38,6 +38,8 @@ const TCP_SOURCE_FIELDS = [
   "notNamespaces",
   "serviceAccounts",
   "notServiceAccounts",
+  "trustDomains",
+  "notTrustDomains",
   "ipBlocks",
   "notIpBlocks",
   "remoteIpBlocks",

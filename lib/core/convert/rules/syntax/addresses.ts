@@ -51,6 +51,15 @@ export function toRange(text: string): AddressRange | undefined {
   return { first: hex(bytes, free, 0x00), last: hex(bytes, free, 0xff) };
 }
 
+/** Whether Istio warns of this service address, because it matches all or very many destinations. */
+export function isBroad(text: string): boolean {
+  const range = text.includes("%") ? undefined : toRange(text);
+  if (range === undefined) return false;
+  const [address, bits] = split(text);
+  if (bits === undefined) return ipaddr.process(address).toByteArray().every((byte) => byte === 0);
+  return bits < 8 || (/:0+$/.test(range.first) && range.first !== range.last);
+}
+
 function split(text: string): [address: string, bits: number | undefined] {
   const address = text.replace(/%.*$/s, "");
   const slash = address.indexOf("/");

@@ -8,7 +8,7 @@ export interface GatewayNameOptions {
   readonly derived?: boolean;
 }
 
-/** Reports names that Istio rejects. Like Istio, stops after the first name without a slash. */
+/** Reports names that Istio rejects. */
 export function checkGatewayNames(
   path: Path,
   names: readonly string[],
@@ -22,7 +22,7 @@ export function checkGatewayNames(
       if (!isDomain(text)) {
         report({ path: at, message: `invalid Gateway name ${quote(text)}`, hint: HINT });
       }
-      return;
+      continue;
     }
     const [namespace, name] = [text.slice(0, slash), text.slice(slash + 1)];
     if (isIstioLabel(namespace) && (isIstioLabel(name) || (derived && name !== ""))) continue;
@@ -30,18 +30,11 @@ export function checkGatewayNames(
   }
 }
 
-/**
- * Returns the first name without a slash and its `namespace/name` equivalent, if that name has the
- * legacy form `name.namespace.svc.…`.
- */
-export function legacyGatewayName(
-  names: readonly string[],
-): { readonly index: number; readonly text: string; readonly replacement: string } | undefined {
-  const index = names.findIndex((text) => !text.includes("/"));
-  const text = names[index];
-  if (text === undefined || !text.includes(".")) return undefined;
+/** Returns the `namespace/name` equivalent of a name in the legacy form `name.namespace.svc.…`. */
+export function replacementOfLegacyName(text: string): string | undefined {
+  if (text.includes("/") || !text.includes(".")) return undefined;
   const [name, namespace] = text.split(".");
-  return { index, text, replacement: `${namespace}/${name}` };
+  return `${namespace}/${name}`;
 }
 
 const HINT = "use namespace/name, or mesh for sidecars";

@@ -208,7 +208,7 @@ function isKnownStatus(text: string): boolean {
 }
 
 function checkStatus(path: Path, status: number, report: Report): void {
-  if (status >= 200 && status <= 600) return;
+  if (status >= 200 && status <= 599) return;
   report({ path, message: `invalid HTTP status ${status}`, hint: "use 200 to 599" });
 }
 

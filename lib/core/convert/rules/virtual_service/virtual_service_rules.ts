@@ -5,7 +5,7 @@
 import type { VirtualService } from "../../../../base/wire/istio.ts";
 import { isAddress } from "../syntax/addresses.ts";
 import { exportToRule } from "../export_to.ts";
-import { checkGatewayNames, legacyGatewayName } from "./gateway_names.ts";
+import { checkGatewayNames, replacementOfLegacyName } from "./gateway_names.ts";
 import { isClaim } from "./http_headers.ts";
 import { matchesOf } from "./http_match_rules.ts";
 import { HTTP_ROUTE_RULES } from "./http_route_rules.ts";
@@ -117,11 +117,12 @@ const gatewayForm: Rule<VirtualService> = {
   severity: "warning",
   check: ({ spec }, report) => {
     for (const [path, names] of gatewaysIn(spec)) {
-      const found = legacyGatewayName(names);
-      if (found === undefined) continue;
-      const { index, text, replacement: better } = found;
-      const message = `${quote(text)} uses the legacy Gateway name format`;
-      report({ path: [...path, index], message, hint: `use ${better}` });
+      for (const [index, text] of names.entries()) {
+        const replacement = replacementOfLegacyName(text);
+        if (replacement === undefined) continue;
+        const message = `${quote(text)} uses the legacy Gateway name format`;
+        report({ path: [...path, index], message, hint: `use ${replacement}` });
+      }
     }
   },
 };
