@@ -4,8 +4,7 @@
  * DestinationRule or the mesh's configuration can set, istiod crashes unless the first group has
  * all endpoints. This file detects such placements, so that Pinnace can leave them out.
  *
- * Istio 1.30 and 1.31 need the workaround. The fault came with 1.30.0, and no fixed release is
- * known:
+ * Istio 1.30 and 1.31 need the workaround. The fault came with 1.30.0, and 1.32.0 has the fix:
  * https://github.com/istio/istio/issues/61857. The workaround can go once no supported release has
  * it. See `dnsWrappedLocalityLbEndpoints` in
  * https://github.com/istio/istio/blob/master/pilot/pkg/networking/core/cluster.go

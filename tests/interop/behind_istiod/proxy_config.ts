@@ -77,6 +77,7 @@ export async function readConfig(
   const leaves = await read(references.map(([url]) => url), ["rds", "eds"]);
   return new Map([...roots, ...leaves].map((resource) => {
     const message = String(resource["@type"]).split(".").at(-1);
+    dropUnhealthy(resource);
     return [`${message} ${resource.name ?? resource.clusterName}`, sortEndpoints(resource)];
   }));
 }
@@ -116,4 +117,15 @@ function sortEndpoints(resource: Record<string, unknown>): unknown {
     endpoints.sort((a, b) => canonicalJson(a).localeCompare(canonicalJson(b)));
   }
   return resource;
+}
+
+/** From 1.32 on, istiod lists a WorkloadEntry that fails its check. It gets no traffic. */
+function dropUnhealthy(resource) {
+  for (const group of valuesOf(resource, "endpoints").flat()) {
+    const unhealthy = group.lbEndpoints?.filter((one) => one.healthStatus === "UNHEALTHY") ?? [];
+    for (const endpoint of unhealthy) {
+      group.lbEndpoints.splice(group.lbEndpoints.indexOf(endpoint), 1);
+      group.loadBalancingWeight -= endpoint.loadBalancingWeight;
+    }
+  }
 }

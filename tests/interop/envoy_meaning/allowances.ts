@@ -38,9 +38,6 @@ export const ALLOWANCES: Readonly<Record<string, (difference: Difference) => boo
   "Silent clients": (difference) =>
     difference.probe.kind === "silent" && isDetected(difference) &&
     difference.istiod.includes(NO_ANSWER) && difference.pinnace.every((fact) => /^hi /.test(fact)),
-  "Detection beside HTTP": (difference) =>
-    !("authority" in difference.probe) && String(difference.istiod) === "closed" &&
-    difference.pinnace.some((fact) => fact.startsWith("backend")) && followsHttp(difference),
   "Missing destinations": ({ istiod, pinnace, probe, danglingPorts }) =>
     istiod.some((fact) => fact.endsWith(NO_CLUSTER)) ||
     istiod.includes("closed") && danglingPorts.includes(probe.port) ||
@@ -98,21 +95,6 @@ function isRefusal(facts: readonly string[]): boolean {
 function isDetected({ probe, case: one }: Difference): boolean {
   return ofKind(one, "ServiceEntry").flatMap(({ spec }) => spec.ports ?? [])
     .some(({ number, protocol }) => number === probe.port && protocol === undefined);
-}
-
-/**
- * Whether an entry without a protocol or an address follows an HTTP entry on the probe's port. Istio
- * orders entries of one age by host.
- */
-function followsHttp({ probe, case: one }: Difference): boolean {
-  const onPort = ofKind(one, "ServiceEntry").flatMap(({ spec: { hosts, addresses, ports = [] } }) =>
-    ports.filter(({ number }) => number === probe.port)
-      .flatMap(({ protocol }) => hosts.map((host) => ({ host, addresses, protocol })))
-  );
-  const declared = onPort.filter(({ protocol }) => HTTP_PROTOCOL.test(protocol ?? ""));
-  return onPort.some(({ host, addresses, protocol }) =>
-    protocol === undefined && addresses === undefined && declared.some((http) => http.host < host)
-  );
 }
 
 function isUnknown({ probe, case: one }: Difference): boolean {

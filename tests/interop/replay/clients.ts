@@ -22,7 +22,7 @@ export interface RecordedClient {
 function envoy(delta: boolean): RecordedClient {
   return {
     file: "envoy",
-    name: "Envoy 1.40.0",
+    name: "Envoy 1.40.2",
     start: (ads) => Envoy.start({ ads, delta, id: "recorded" }),
   };
 }
@@ -41,10 +41,10 @@ function grpc(name: GrpcClientName, version: string): RecordedClient {
 }
 
 const GRPC_VERSIONS: Readonly<Record<GrpcClientName, string>> = {
-  "grpc-python": "1.85.0",
+  "grpc-python": "1.86.1",
   "grpc-node": "1.14.1",
-  "grpc-java": "1.85.1",
-  "grpc-go": "1.85.0",
+  "grpc-java": "1.86.0",
+  "grpc-go": "1.86.0",
 };
 
 export const CLIENTS: readonly RecordedClient[] = [
@@ -52,7 +52,7 @@ export const CLIENTS: readonly RecordedClient[] = [
   envoy(true),
   {
     file: "istiod",
-    name: "istiod (istio.io/istio of 2026-08-27)",
+    name: "istiod 1.32.3",
     start: (address) => Istiod.start(address),
   },
   {

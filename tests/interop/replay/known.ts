@@ -105,7 +105,8 @@ export const KNOWN: readonly Known[] = [
     name: "No response to an unsubscribe",
     fits: answers(({ mode, phase, ours, theirs }) =>
       mode === "sotw" && /, service of gRPC (removed|back)$/.test(phase) &&
-      theirs.length > ours.length && same(ours, distinct(theirs))
+      theirs.length > ours.length &&
+      same(ours, distinct(theirs).filter((shown) => shown !== "nothing"))
     ),
   },
   {
