@@ -51,6 +51,8 @@ const CASES = {
     [`${HASH}.httpCookie.ttl.seconds`, 0, -1],
     ["trafficPolicy.loadBalancer.warmup.minimumPercent.value", 100, NaN],
     ["trafficPolicy.loadBalancer.localityLbSetting.failoverPriority", [...text(24)], [...text(25)]],
+    ["trafficPolicy.loadBalancer.backendUtilization.weightUpdatePeriod.seconds", 1, 1e12],
+    ["trafficPolicy.outlierDetection.failurePercentageThreshold.value", 100, 101],
     ["trafficPolicy.retryBudget.percent.value", 100, 101],
     ["trafficPolicy.portLevelSettings.0.tls.sni", text(255), text(256), "a\0"],
     ["subsets", [{ name: text(36) }], [{ name: text(37) }], [{ name: "v1" }, { name: "V1" }]],

@@ -29,6 +29,12 @@ import {
 /** Envoy's last priority is 128, and istiod makes up to five for each label and for none. */
 const MAX_PRIORITY_LABELS = 24;
 
+export const UTILIZATION_PERIODS = [
+  "weightStabilizationPeriod",
+  "weightExpirationPeriod",
+  "weightUpdatePeriod",
+] as const;
+
 export function checkDestinationRule(spec: DestinationRule, reject: Reject): void {
   if (spec.trafficPolicy) checkPolicy(spec.trafficPolicy, within(["trafficPolicy"], reject));
   const names = new Set<string>();
@@ -73,6 +79,9 @@ function checkLoadBalancer(settings: LoadBalancerSettings, reject: Reject): void
     const what = "as many priorities as these labels can make";
     reject([key, "failoverPriority"], what, `list at most ${MAX_PRIORITY_LABELS}`);
   }
+  for (const key of UTILIZATION_PERIODS) {
+    checkDuration(["backendUtilization", key], settings.backendUtilization?.[key], reject);
+  }
   checkDuration(["warmupDurationSecs"], warmupDurationSecs, reject);
   checkDuration(["warmup", "duration"], warmup?.duration, reject);
   checkPercent(["warmup", "minimumPercent"], warmup?.minimumPercent?.value, reject);
@@ -115,6 +124,7 @@ function checkPool({ tcp, http }: ConnectionPoolSettings, reject: Reject): void 
 function checkOutliers(outliers: OutlierDetection, reject: Reject): void {
   checkDuration(["interval"], outliers.interval, reject);
   checkDuration(["baseEjectionTime"], outliers.baseEjectionTime, reject);
+  checkPercent(["failurePercentageThreshold"], outliers.failurePercentageThreshold?.value, reject);
 }
 
 function checkTls({ sni }: ClientTLSSettings, reject: Reject): void {

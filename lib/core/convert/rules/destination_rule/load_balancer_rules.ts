@@ -1,6 +1,7 @@
 /** Rules for load balancer settings. Locality rules are in `locality_rules.ts`. */
 import type { LoadBalancerSettings } from "../../../../base/wire/istio.ts";
 import type { Int64 } from "../../../../base/wire/messages.ts";
+import { UTILIZATION_PERIODS } from "../../envoy_limits/destination_rule.ts";
 import { checkDuration, toNanos } from "../syntax/durations.ts";
 import { LOCALITY_RULES } from "./locality_rules.ts";
 import { quote } from "../names.ts";
@@ -113,12 +114,6 @@ const warmupDuration: BalancerRule = {
     checkDuration(["warmup", "duration"], warmup?.duration, report);
   },
 };
-
-const UTILIZATION_PERIODS = [
-  "weightStabilizationPeriod",
-  "weightExpirationPeriod",
-  "weightUpdatePeriod",
-] as const;
 
 /** Envoy's shortest `weightUpdatePeriod`, in nanoseconds. */
 const SHORTEST_UPDATE = 100_000_000n;
