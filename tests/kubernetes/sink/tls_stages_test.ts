@@ -114,6 +114,24 @@ for (const mode of ["separate", "merge"] as const) {
     assertEquals(await ruleNames(world), ["shop/subsets"]);
   });
 
+  Deno.test(`TLS stages, ${mode}: no rule is written for a move that a webhook denies`, async () => {
+    await using world = new World("replica", mode);
+    const leaks = await watchLag(world);
+    const site = await world.connect("a", [entry("10.1.0.1")]);
+    await served(world);
+    world.receiver.deniedText = "forbidden";
+    const { spec, ...moved } = secure(HOST);
+    const denied = { ...moved, spec: { ...spec, subjectAltNames: ["forbidden"] } };
+    await world.publish(site, [denied, onPort(80)]);
+    await served(world);
+    const blocked = { [ENTRY]: "rejected", "DestinationRule shop/pay": ENTRY };
+    assertEquals([await ruleNames(world), blocksOf(site)], [[], blocked]);
+
+    world.receiver.deniedText = undefined;
+    await served(world);
+    assertEquals([await ruleNames(world), blocksOf(site), [...leaks]], [["shop/pay"], {}, []]);
+  });
+
   Deno.test(`TLS stages, ${mode}: a rule precedes an entry that takes a host by rank`, async () => {
     const from = [
       { source: "a", namespaces: ["shop", "bank"] },
