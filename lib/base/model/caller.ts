@@ -15,6 +15,7 @@ export const TURN_ON_DNS_CAPTURE =
 /** The rules that report only what happens to some kind of caller. */
 export const CALLER_RULES: readonly string[] = [
   "pinnace/missing-https-port",
+  "pinnace/tls-needs-dns-capture",
   "pinnace/tls-file-everywhere",
   "pinnace/timeout-before-retry",
   "pinnace/sticky-port-lost",

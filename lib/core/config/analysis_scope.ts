@@ -2,6 +2,7 @@
  * Decides which services the analysis must read. Generated objects are consistent with each other,
  * so without manifests it reads only the few services that might get a finding.
  */
+import { isPlainTcp, listsVirtualIp } from "../../base/model/auto_address.ts";
 import { CONNECT_TIMEOUTS } from "../../base/model/caller.ts";
 import { isOriginated } from "../../base/model/origination.ts";
 import {
@@ -26,7 +27,8 @@ export const scopeOf = cachedByIdentity(({ service }: LoadedService): AnalysisSc
   // Its policy may have any of the settings that the other keys do.
   if (service.trafficPolicy !== undefined) return "own";
   const isSuspect = hasTlsMismatch(service) || lacksHttpsPort(service) || namesFile(service) ||
-    hasShortTimeout(service) || lacksTls(service) || service.subjectAltNames.length > 0;
+    hasShortTimeout(service) || lacksTls(service) || encryptsTcp(service) ||
+    service.subjectAltNames.length > 0;
   return isSuspect ? "own" : "none";
 });
 
@@ -54,6 +56,10 @@ function lacksTls(service: Service): boolean {
   const { ports, endpoints } = service;
   const tlsCheckPort = tlsCheckPortOf(service);
   return leadsToTls(endpoints, { ports, hasOwnBackends: hasOwnBackends(service), tlsCheckPort });
+}
+
+function encryptsTcp(service: Service): boolean {
+  return isOriginated(service.tls) && service.ports.some(isPlainTcp) && listsVirtualIp(service);
 }
 
 function namesFile({ tls }: Service): boolean {

@@ -1,6 +1,7 @@
 /** Rules for valid settings that fail or delay calls, given the defaults of the callers' proxies. */
 import { audienceOf } from "../../../base/model/audience.ts";
-import { CONNECT_TIMEOUTS } from "../../../base/model/caller.ts";
+import { isPlainTcp } from "../../../base/model/auto_address.ts";
+import { CONNECT_TIMEOUTS, TURN_ON_DNS_CAPTURE } from "../../../base/model/caller.ts";
 import { hasLabels } from "../../../base/model/in_service.ts";
 import { isOriginated, SYSTEM_CA_FILES } from "../../../base/model/origination.ts";
 import { callerEncrypts, HTTPS_PORT } from "../../../base/model/port_tls.ts";
@@ -8,7 +9,7 @@ import type { ServiceTls } from "../../../base/model/service.ts";
 import { quote } from "../rules/names.ts";
 import { isHttp } from "../rules/protocols.ts";
 import type { AnalysisIndex } from "./analysis_index.ts";
-import type { AnalysisRule } from "./analysis_rule.ts";
+import { type AnalysisRule, isInternalHost } from "./analysis_rule.ts";
 import { type AnalysedObject, type Facts, fullName, type SettingFacts } from "./facts.ts";
 import { ANY_NAMESPACE } from "./plaintext_calls.ts";
 import { settingsAt } from "./policy_index.ts";
@@ -61,6 +62,29 @@ function httpsPortEdit(at: HostPort, rule: Facts): string {
   }
   return edits.join(", and ");
 }
+
+/** A note, because the files cannot show that the mesh captures DNS, and are right if it does. */
+const needsDnsCapture: AnalysisRule = {
+  id: "pinnace/tls-needs-dns-capture",
+  severity: "note",
+  reads: ["entry", "policy", "route"],
+  check: (objects, report) => {
+    if (!objects.callers.includes("sidecar")) return;
+    const isSuspect = (port: HostPort["port"], { entry }: Facts): boolean =>
+      entry!.needsVirtualIp === true && isPlainTcp(port);
+    checkPorts(objects, isSuspect, (at, member, path) => {
+      const { service, host, port } = at;
+      if (isInternalHost(host, service, objects) || !originatingRule(objects, at)) return false;
+      report(member, () => ({
+        path,
+        message: `TLS on port ${port.number} needs DNS capture: a pod that resolves ` +
+          `${quote(host)} to its real address bypasses the service, and sends plaintext`,
+        hint: `${TURN_ON_DNS_CAPTURE}, unless it is there already, and restart the callers`,
+      }));
+      return true;
+    });
+  },
+};
 
 /** Istio mounts its own root certificate into every sidecar. */
 const FILES_IN_EVERY_SIDECAR: readonly string[] = [
@@ -226,6 +250,7 @@ function formatDuration(ms: number): string {
 
 export const CALL_HAZARD_RULES: readonly AnalysisRule[] = [
   missingHttpsPort,
+  needsDnsCapture,
   meshWideFile,
   timeoutBeforeRetry,
   LOST_STICKINESS_RULE,

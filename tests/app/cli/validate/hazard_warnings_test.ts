@@ -376,3 +376,20 @@ Deno.test("ambient: exportTo must have the waypoint's namespace", async () => {
   assertEquals(await said(bound("tls: true")), []);
   assertEquals(await said(bound("tls: true", "exportTo: [.]").replace("egress", "shop")), []);
 });
+
+Deno.test("hazards: TLS on a TCP port with a virtual IP needs DNS capture", async () => {
+  const id = "pinnace/tls-needs-dns-capture";
+  const unaddressed = service("6379/TCP", "tls: true");
+  const cache = unaddressed.replace("addresses: []", "addresses: [auto]");
+  const [{ rule: found, severity, message, line }] = await findings(cache);
+  assertEquals([found, severity, line, message.includes("plaintext")], [id, "note", 5, true]);
+  assertEquals(await places(cache.replace("  tls: true\n", "") + rule(SIMPLE)), [`5 ${id}`]);
+  await assertSilent([cache], "envoy");
+  await assertSilent([
+    unaddressed,
+    cache.replace("  tls: true\n", ""),
+    cache.replace("/TCP", "/HTTP"),
+    cache.replace(/hosts: .*/, "endpoints: [cache.example]"),
+    cache.replace("[auto]", "[192.0.2.0/24]\n  resolution: NONE"),
+  ]);
+});

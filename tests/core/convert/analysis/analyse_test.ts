@@ -212,5 +212,5 @@ Deno.test("analysis: re-reads cached objects when the domain changes", () => {
   assertEquals(analysis.run(objects, { domain: "mesh.local" }), []);
   const [found] = analysis.run(objects, { domain: "other.local" });
   assertEquals(found!.finding.message, 'no service here has the host "a.shop.other.local"');
-  assertEquals(ANALYSIS_RULES.length, 26);
+  assertEquals(ANALYSIS_RULES.length, 27);
 });
