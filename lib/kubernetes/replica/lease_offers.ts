@@ -42,6 +42,11 @@ export function waitMark(key: string): string {
   return markOf("wait", key);
 }
 
+/** Stands for a waiting entry that only the served one with this `namespace/name` keeps out. */
+export function nextMark(entry: string): string {
+  return markOf("next", entry);
+}
+
 /**
  * Stands for an entry that waits for a name: its own `namespace/name`, or the key of one of its
  * rules. `id` identifies the entry's hosts, ports, resolution and location (its definition).

@@ -42,6 +42,7 @@ export function refusalFor(
     code: "rejected",
     reason: `${reason} [receive/grant]`,
     ...(isHostLost && { isHostLost }),
+    ...(isHostLost && [violation, ...all].every(endsWithOtherOwner) && { awaitsFreeHost: true }),
   } as const;
   const remedy = remedyWithoutGrant(violation, grants);
   if (remedy !== undefined) return { ...refusal, remedy };
@@ -63,6 +64,10 @@ export function refusalFor(
       grants.isInvited && site ? command : setting
     }`,
   };
+}
+
+function endsWithOtherOwner({ variant, isHostWithdrawn }: Violation): boolean {
+  return variant === "ofOtherOwner" && !isHostWithdrawn;
 }
 
 /** Granting a mistyped namespace would publish the service where nobody looks for it. */

@@ -744,6 +744,15 @@ export const OWNER_CASES: Cases = {
       },
     ],
   ),
+  "an owner renames an entry of which another site has a copy, and removes it at once": on(
+    [REPLICA],
+    [
+      { do: "edit", site: "b" },
+      { do: "copy", site: "a", from: "b" },
+      { do: "edit", site: "b", name: "new", wait: 0 },
+      { do: "remove", site: "b" },
+    ],
+  ),
   "a member with TLS leaves for another host, whose only endpoint the cluster denies": on(
     [{ ...REPLICA, merges: true }],
     [

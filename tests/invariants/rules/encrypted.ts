@@ -59,7 +59,10 @@ export function hasSpareTls({ hosts }: Served): boolean {
   );
 }
 
+/** An entry without backends fails every request, so its first endpoints bring new calls. */
 function plaintextPortsOf(entry: ServedObject, host: Host): number[] {
+  const { resolution, endpoints, workloadSelector } = entry.spec;
+  if (resolution === "STATIC" && !endpoints?.length && !workloadSelector) return [];
   return portsOf(entry).filter((port) => !encryptedPortsOf(host).has(port));
 }
 

@@ -16,6 +16,7 @@ import {
 } from "../../../base/model/blocks.ts";
 import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
 import { changesOf } from "../../snapshot/changes_of.ts";
+import { hostsOfEntry } from "../../snapshot/entry_hosts.ts";
 import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
 import { type Snapshot, sourceOf } from "../../snapshot/snapshot.ts";
 import {
@@ -25,6 +26,7 @@ import {
   STAGED_KINDS,
   type StagedObject,
 } from "../../safety/stages/objects.ts";
+import { withoutBackends } from "../../safety/resolve/exposed_entries.ts";
 import { withoutParts } from "../../safety/stages/parts.ts";
 import { withReplacements } from "../../safety/stages/replacements.ts";
 import { stageBlocks } from "../../safety/stages/report.ts";
@@ -285,9 +287,10 @@ export class WaveStages {
   ): Run | undefined {
     const hasWithdrawn = ({ served }: RelatedObjects) =>
       this.#hasWithdrawn(served.map(nameOf), isWithdrawn);
-    const group = hasWithdrawn(whole) ? withoutParts(whole, hasWithdrawn) : whole;
-    const kept = new Set(group.served);
+    const rest = hasWithdrawn(whole) ? withoutParts(whole, hasWithdrawn) : whole;
+    const kept = new Set(rest.served);
     const withdrawn = whole.served.filter((one) => !kept.has(one));
+    const group = { ...rest, served: [...rest.served, ...emptiedEntries(withdrawn, rest.wanted)] };
     const isPaused = previous !== undefined && !isOver(previous, now);
     const options = {
       now: isPaused ? Math.min(now, previous.due - 1) : now,
@@ -295,7 +298,7 @@ export class WaveStages {
       ownsRules: true,
       filters: wanted.settings.peers.map(({ labels }) => labels)
         .filter((labels) => Object.keys(labels).length > 0),
-      skipsRoutes: group !== whole && group.served.length === 0,
+      skipsRoutes: rest !== whole && rest.served.length === 0,
       wildcardRules,
       changesOwner: this.#changesOwner(group, wanted),
       ownerOf: (entry: string) => sourceLabel(sourceOf(wanted.origins, SERVICE_ENTRY, entry) ?? ""),
@@ -357,6 +360,19 @@ export class WaveStages {
     return this.#substitutes.get(keyOf({ kind, name }))?.source ??
       sourceOf(this.#wanted.origins, kind, name);
   }
+}
+
+/** A withdrawn entry whose host passes to another source stays for the stages, without endpoints. */
+function emptiedEntries(
+  withdrawn: readonly StagedObject[],
+  wanted: readonly StagedObject[],
+): StagedObject[] {
+  if (withdrawn.length === 0) return [];
+  const isEntry = ({ kind }: StagedObject): boolean => kind === SERVICE_ENTRY;
+  const hosts = new Set(wanted.filter(isEntry).flatMap(({ resource }) => hostsOfEntry(resource)));
+  return withdrawn.filter(isEntry)
+    .filter(({ resource }) => hostsOfEntry(resource).some((host) => hosts.has(host)))
+    .map(({ kind, resource }) => ({ kind, resource: withoutBackends(resource, {}) }));
 }
 
 function* changedHosts(

@@ -21,6 +21,7 @@ import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { emptyMark, ruleMark, waitMark } from "../lease_offers.ts";
 import { generatedEndpointsOf, marksOfHolders } from "./copies.ts";
 import { isShareable, sharedIdOf } from "./definition.ts";
+import { passEmptied } from "./emptied_entry.ts";
 import { hostsOfRule } from "./handover.ts";
 import { entriesWithHosts, workloadsOf } from "./members.ts";
 import { compareSites, type OtherSites, waitingSites } from "./other_sites.ts";
@@ -61,8 +62,16 @@ export function findCopyHeirs(
   const mayInherit = (live: LiveObject) => (site: SiteName): boolean =>
     !followsOwner(site, live, input) && mayHaveRule(offeringOf(site, input.sites), live, outlook);
   for (const live of sent) {
-    const isEntry = live.kind === SERVICE_ENTRY;
-    pass(live, isEntry ? heirOfEntry(live, input) : holdersOf(live, input).find(mayInherit(live)));
+    if (live.kind !== SERVICE_ENTRY) {
+      pass(live, holdersOf(live, input).find(mayInherit(live)));
+      continue;
+    }
+    // An entry stays with an owner that only renames it.
+    if (live.hosts.some((host) => input.keptHosts.has(host))) continue;
+    const heir = heirOfEntry(live, input);
+    const emptied = heir === undefined ? passEmptied(live, input) : undefined;
+    if (emptied !== undefined) departures.set(live, emptied);
+    pass(live, heir);
   }
   const nextOwnersOf = (key: string): (SiteName | undefined)[] =>
     [...input.objects.find(key)]
@@ -118,9 +127,7 @@ function followsOwner(
     .some((entry) => isMember(entry) || rulesInHandover(entry).some(({ uid }) => uid === rule.uid));
 }
 
-/** Returns the site that gets an entry. There is none if its owner only renames it. */
 function heirOfEntry(entry: LiveObject, input: HeirInput): SiteName | undefined {
-  if (entry.hosts.some((host) => input.keptHosts.has(host))) return undefined;
   const holders = holdersOf(entry, input);
   return holders.find((site) => input.sites.siteFacts(site)!.isConnected) ?? holders[0];
 }

@@ -13,13 +13,14 @@ import { type BlockCause, keyOf } from "../../../base/model/blocks.ts";
 import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
 import { blockCauseOf, RULES, type SinkProblem } from "../../sink/findings.ts";
 import { isLost } from "../../sink/judge/lost_hosts.ts";
-import { isGone, ownerLabel, summarizeDesired } from "../../sink/live/objects.ts";
+import { isGone, type LiveObject, ownerLabel, summarizeDesired } from "../../sink/live/objects.ts";
 import type { ClusterPlan, RefusedWrite, Write } from "../../sink/plan/plan.ts";
 import { writeStep } from "../../sink/plan/step.ts";
 import { existingWorkloads, type ShapeInput } from "../../sink/workloads/changes.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { referencesOfResource } from "../../../core/safety/references.ts";
-import { type Offers, waitMark } from "../lease_offers.ts";
+import { nextMark, type Offers, waitMark } from "../lease_offers.ts";
+import { marksOfSent } from "./copies.ts";
 import { awaitsEarlierSite } from "./findings.ts";
 import { compareSites, type OtherSites, waitingSites } from "./other_sites.ts";
 
@@ -46,8 +47,12 @@ export function settleSuccession(
   const { sites, followed } = contenders;
   // A single receiver does not store an entry that lacks its TLS, so that has no place in the queue.
   const lost = plan.refused
-    .filter((one) => one.kind === SERVICE_ENTRY && isLost(one) && !one.cause!.awaitsTls);
-  const marks = lost.flatMap((write) => keysOf(write, input).taken).map(waitMark);
+    .filter((one) => one.kind === SERVICE_ENTRY && !one.cause?.awaitsTls)
+    .filter((one) => isLost(one) || awaitsFreeHost(one));
+  const marks = [
+    ...lost.flatMap((write) => marksOfWaiting(write, input)),
+    ...marksOfUngrantedCopies(plan.refused),
+  ];
   if (!sites.hasOffers) return { plan, marks };
 
   const recorded = contenders.recorded()?.marks;
@@ -71,11 +76,33 @@ export function settleSuccession(
   return { plan: yielding.size === 0 ? plan : without(yielding, plan), marks };
 }
 
-/** Returns the name and the hosts of an entry that nobody has, and those that another owner has. */
+/** A grant by a pattern covers a host only while no other site has it. */
+function awaitsFreeHost({ live, cause }: RefusedWrite): boolean {
+  return live === undefined && cause?.awaitsFreeHost === true;
+}
+
+function marksOfWaiting(write: Write, input: ShapeInput): string[] {
+  const { taken, holders } = keysOf(write, input);
+  const [holder] = holders;
+  return [...taken.map(waitMark), ...holders.size === 1 ? [nextMark(holder!.name)] : []];
+}
+
+/** Such an entry and its rules may be identical to the served ones, which then pass unchanged. */
+function marksOfUngrantedCopies(refused: readonly RefusedWrite[]): string[] {
+  const entries = new Set(refused.filter(awaitsFreeHost).map(keyOf));
+  return refused
+    .filter((one) => one.live === undefined && entries.has(keyOf(one.cause?.causedBy ?? one)))
+    .flatMap(({ resource }) => marksOfSent(resource));
+}
+
+/**
+ * Returns the name and the hosts of an entry that nobody has, those that another owner has, and the
+ * entries that have any.
+ */
 function keysOf(
   { name, resource }: Write,
   { objects, owner }: ShapeInput,
-): { readonly free: string[]; readonly taken: string[] } {
+): { readonly free: string[]; readonly taken: string[]; readonly holders: Set<LiveObject> } {
   const label = ownerLabel(owner);
   const named = objects.get(SERVICE_ENTRY, name);
   const holdersByKey = new Map([[nameKey(name), named ? [named] : []]]);
@@ -88,7 +115,7 @@ function keysOf(
     if (holders.every(isGone)) free.push(key);
     else if (holders.some((one) => one.owner !== label)) taken.push(key);
   }
-  return { free, taken };
+  return { free, taken, holders: new Set([...holdersByKey.values()].flat()) };
 }
 
 /** Whether an entry can be written, and so may keep its turn. A rename also needs its rules. */

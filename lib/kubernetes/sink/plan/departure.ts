@@ -6,6 +6,7 @@
 import { cachedByIdentity } from "../../../base/util/cached_by_identity.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { type LiveObject, OWNER_KEY, ownerLabel, VERSION_KEY } from "../live/objects.ts";
+import { PLACEMENT_KEY } from "../live/placement.ts";
 
 /**
  * The annotation of an entry that has passed to another site. It lists the rules that pass with the
@@ -46,9 +47,11 @@ export function handoverPatch(live: LiveObject, departure: Departure): HandoverP
   const rules = handedOver.slice(1).map(({ kind, name, uid }) => `${kind} ${name} ${uid}`);
   // In a merge patch, null removes the list of an earlier handover.
   const list = live.kind === SERVICE_ENTRY && { [HANDOVER_KEY]: rules.join() || null };
+  // The record of a tunnel that is down would bring the leaving site's endpoints back.
+  const dropped = dropsVersion && { [VERSION_KEY]: null, [PLACEMENT_KEY]: null };
   const metadata = {
     labels: { [OWNER_KEY]: ownerLabel(successor!) },
-    annotations: { [OWNER_KEY]: successor, ...list, ...(dropsVersion && { [VERSION_KEY]: null }) },
+    annotations: { [OWNER_KEY]: successor, ...list, ...dropped },
   };
   return { metadata, ...copy };
 }
