@@ -23,13 +23,14 @@ fullTest(
     {
       using peer = await Peer.open(running.address, PEER_PROTOCOLS.mcp);
       await peer.holds({ "default/a": ["127.0.0.1"] });
-      assertEquals((await pinnace("status", "--wait", ...flags)).code, 0);
     }
     await running.logged(new RegExp(`endpoint is unhealthy.*:${dead}.*connection refused`));
     // An endpoint stays until another has passed its first check.
     await until("it is withdrawn", async () => (await running.status()).health.withdrawn > 0);
     const { health, events } = statusSchema.parse(await running.status());
     assertEquals([health!.withdrawn, events.length], [1, 1]);
+    const waited = await pinnace("status", "--wait", "--timeout", "0", ...flags);
+    assertEquals([waited.code, waited.stderr.includes("drain-ignored")], [1, true]);
 
     const row = new RegExp(`:${dead} +tcp +unhealthy, withdrawn .*connection refused`);
     assertMatch((await pinnace("status", "--verbose", ...flags)).stdout, row);
@@ -55,6 +56,7 @@ fullTest(
     using _back = Deno.listen({ hostname: "127.0.0.1", port: dead });
     await running.write(config.replace("drain: true", "drain: false"));
     await peer.holds({ "default/a": ["127.0.0.1", "127.0.0.1"] });
+    assertEquals((await pinnace("status", "--wait", ...flags)).code, 0);
     // On a busy machine, a check can miss its 200 ms.
     const healthyRow = new RegExp(`:${dead} +tcp +healthy `);
     await running.process.expect(
