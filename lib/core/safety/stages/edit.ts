@@ -117,11 +117,14 @@ export function readEdit(group: RelatedObjects, surroundings: Surroundings): Edi
       labels[SOURCE_LABEL] ?? ownerOf?.(holder.resource.name);
     // A site that has no endpoint left has lost its tunnel or its rights, or is withdrawn.
     const sites = new Set(holder.spec.endpoints.map(siteOf));
-    // An endpoint that two sites have is listed under only one of them.
-    const placeOf = ({ address, ports }: WorkloadEntry) => `${address} ${canonicalJson(ports)}`;
-    const places = new Set(holder.spec.endpoints.map(placeOf));
+    // A machine that two sites have is listed under only one of them. An address with ports of its
+    // own may be that of a tunnel, which all sites share.
+    const machines = new Set(
+      holder.spec.endpoints.filter(({ ports }) => Object.keys(ports).length === 0)
+        .map(({ address }) => address),
+    );
     const isRetainable = (spec: WorkloadEntry) =>
-      (sites.has(siteOf(spec)) || places.has(placeOf(spec))) &&
+      (sites.has(siteOf(spec)) || machines.has(spec.address)) &&
       mayRetain({ kind: SERVICE_ENTRY, resource: entry.resource }, spec);
     return inlineOf(entry, holder, isRetainable);
   };
