@@ -1,7 +1,7 @@
 /** Finds the drained backends of an instance's own services, which their ServiceEntries omit. */
 import { Buffer } from "node:buffer";
 import type { Resource } from "../../base/model/resource.ts";
-import type { ServiceRecord } from "../../base/model/service.ts";
+import { parseRecord } from "../../base/model/service_record.ts";
 import { cachedByIdentity } from "../../base/util/cached_by_identity.ts";
 import { drainedEndpoints } from "../../core/convert/drain.ts";
 import type { Snapshot } from "../../core/snapshot/snapshot.ts";
@@ -30,7 +30,7 @@ export function hasDrain({ bytes }: Resource): boolean {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).includes(MARK);
 }
 
-const drainedInRecord = cachedByIdentity(({ bytes }: Resource): readonly string[] => {
-  const { service }: ServiceRecord = JSON.parse(new TextDecoder().decode(bytes));
+const drainedInRecord = cachedByIdentity((record: Resource): readonly string[] => {
+  const { service } = parseRecord(record);
   return Array.from(drainedEndpoints(service), ({ address }) => address);
 });

@@ -12,7 +12,7 @@ import type { SnapshotCache } from "../../core/snapshot/cache.ts";
 import { servicesOf } from "../../core/snapshot/services.ts";
 import { withReceiverPin } from "../../sites/fleet/reported_files.ts";
 import { alteredAt, blocksOf } from "../admin/blocked.ts";
-import { drainIgnoredForHealth } from "../health/ignored_drain.ts";
+import { drainIgnoredForHealth } from "../admin/ignored_drain.ts";
 import type { AdminServiceSources } from "./admin_sources.ts";
 import type { Alerting } from "./alerting.ts";
 import type { ClientCertificates } from "./client_certificates.ts";

@@ -2,13 +2,13 @@
  * Indexes the services with ordinary checks, and keeps the monitor's targets equal to theirs. The
  * waves and the newest snapshot can each have another version of a service.
  */
+import { parseRecord } from "../../base/model/service_record.ts";
 import type { OverlayInput } from "../../core/rollout/overlay.ts";
 import { choosesPrimary, mayHaveCheck } from "./check_marker.ts";
 import type { Decision } from "./fail_open.ts";
 import type { Monitor } from "./monitor_types.ts";
 import type { ResolvedRecord, SelectedWorkloads } from "./selected_workloads.ts";
 import { addressOfKey, type CheckedEndpoint, checkedEndpoints } from "./target.ts";
-import { parseRecord } from "./withdraw.ts";
 
 /** One version of a service that has a check. */
 export interface CheckedService {

@@ -6,6 +6,7 @@
  * service. If it fails, it goes back to waiting as soon as the service can spare it. Its trial ends
  * when it first passes, or becomes unhealthy.
  */
+import { parseRecord } from "../../base/model/service_record.ts";
 import type { OverlayInput } from "../../core/rollout/overlay.ts";
 import type { Snapshot } from "../../core/snapshot/snapshot.ts";
 import type { CheckedService, CheckedServices } from "./checked_services.ts";
@@ -15,7 +16,6 @@ import type { ResolvedRecord, SelectedWorkloads } from "./selected_workloads.ts"
 import { ServedEndpoints } from "./served_endpoints.ts";
 import { isSavedKeys, replaceKeys } from "./service_keys.ts";
 import { checkedEndpoints } from "./target.ts";
-import { parseRecord } from "./withdraw.ts";
 
 /** The waiting endpoints of a service, as JSON in `health.state`. */
 export interface SavedWaiting {

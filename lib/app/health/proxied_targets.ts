@@ -8,6 +8,7 @@ import { hasLabels } from "../../base/model/in_service.ts";
 import { isOriginated, needsCredentials, serverNames } from "../../base/model/origination.ts";
 import type { Resource } from "../../base/model/resource.ts";
 import { tlsOf, type TlsPolicy } from "../../base/model/rule_tls.ts";
+import { parseRecord } from "../../base/model/service_record.ts";
 import { cachedByIdentity } from "../../base/util/cached_by_identity.ts";
 import { isMapping } from "../../base/util/is_mapping.ts";
 import { appliedToAnyCaller } from "../../core/convert/analysis/applied_rules.ts";
@@ -25,7 +26,6 @@ import {
   type ProxyVersion,
   type ServiceCall,
 } from "./target.ts";
-import { parseRecord } from "./withdraw.ts";
 
 const RULE = "DestinationRule";
 

@@ -1,6 +1,7 @@
 /** Presents the WorkloadEntries that a local service selects as that service's endpoints. */
 import { namespaceOf, type Resource } from "../../base/model/resource.ts";
 import type { Endpoint } from "../../base/model/service.ts";
+import { parseRecord } from "../../base/model/service_record.ts";
 import { entriesOf, workloadsOf } from "../../core/rollout/overlay.ts";
 import type { Collection } from "../../core/snapshot/collection.ts";
 import {
@@ -14,7 +15,6 @@ import { touchedNames, usedEndpoint } from "../../core/view/workloads.ts";
 import { localManifest } from "../../core/view/zero_weighted.ts";
 import { readEndpointSource } from "../../base/wire/entry_head.ts";
 import { contentHash } from "../../base/wire/hash.ts";
-import { parseRecord } from "./withdraw.ts";
 import { WORKLOAD_ENTRY } from "../../core/snapshot/instances.ts";
 
 export interface ResolvedRecord extends Resource {

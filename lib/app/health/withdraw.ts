@@ -9,7 +9,7 @@ import { toServiceEntry } from "../../core/convert/service_entry.ts";
 import type { HealthCheck } from "../../base/model/health_check.ts";
 import { prioritiesOf } from "../../base/model/in_service.ts";
 import type { Resource } from "../../base/model/resource.ts";
-import type { Endpoint, Service, ServiceRecord } from "../../base/model/service.ts";
+import type { Endpoint, Service } from "../../base/model/service.ts";
 import type { ServiceEdit } from "../../core/rollout/overlay.ts";
 import { onAllPorts, toEndpoint } from "../../core/view/service_of_entry.ts";
 import { type DecodedEntry, decodeEntry } from "../../base/wire/decode_entry.ts";
@@ -19,15 +19,11 @@ import { decide, type Decision, type Spared } from "./fail_open.ts";
 import { encodeResource } from "../../base/wire/encode_resource.ts";
 import { editEntry as withFields } from "../../core/snapshot/endpoints.ts";
 import { UNHEALTHY_LABEL } from "../../base/model/shared_hosts.ts";
+import { parseRecord } from "../../base/model/service_record.ts";
 
 export interface Withdrawal {
   readonly decision: Decision;
   readonly edit: ServiceEdit | undefined;
-}
-
-/** Records come from the store or the loader, which have already validated them. */
-export function parseRecord({ bytes }: Resource): ServiceRecord {
-  return JSON.parse(new TextDecoder().decode(bytes));
 }
 
 /**

@@ -1,9 +1,9 @@
 /** Tests that an endpoint that an edit adds gets traffic only after its check has passed. */
+import { parseRecord } from "../../../lib/base/model/service_record.ts";
 import { assert, assertEquals } from "@std/assert";
 import type { Service } from "../../../lib/base/model/service.ts";
 import { encodeResource } from "../../../lib/base/wire/encode_resource.ts";
 import { destinationRuleCodec, virtualServiceCodec } from "../../../lib/base/wire/messages.ts";
-import { parseRecord } from "../../../lib/app/health/withdraw.ts";
 import fc from "../../fast_check.ts";
 import { wavesOf } from "../../core/rollout/site.ts";
 import { runs } from "../../scale.ts";

@@ -11,7 +11,6 @@ import {
   PASSED,
   type Probe,
 } from "../../../lib/app/health/probe/result.ts";
-import { parseRecord } from "../../../lib/app/health/withdraw.ts";
 import { Log } from "../../../lib/base/log/log.ts";
 import type { HealthCheck } from "../../../lib/base/model/health_check.ts";
 import type { Resource } from "../../../lib/base/model/resource.ts";
@@ -34,6 +33,7 @@ import { makeFolders } from "../../../lib/core/store/file_system.ts";
 import { MemoryStore } from "../../../lib/core/store/memory_store.ts";
 import { decodeEntry } from "../../../lib/base/wire/decode_entry.ts";
 import { FakeClock } from "../../base/util/fake_clock.ts";
+import { parseRecord } from "../../../lib/base/model/service_record.ts";
 import { rolloutOn } from "../../core/rollout/site.ts";
 import { resource, SETTINGS } from "../../core/snapshot/snapshots.ts";
 import { SimulatedDisk } from "../../core/store/simulated_disk.ts";

@@ -1,6 +1,7 @@
+import { parseRecord } from "../../../lib/base/model/service_record.ts";
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { convertService } from "../../../lib/core/convert/convert.ts";
-import { parseRecord, withdraw } from "../../../lib/app/health/withdraw.ts";
+import { withdraw } from "../../../lib/app/health/withdraw.ts";
 import type { Service } from "../../../lib/base/model/service.ts";
 import { collectEndpoints, mergeEndpoints } from "../../../lib/sources/merge/merge_endpoints.ts";
 import { decodeEntry } from "../../../lib/base/wire/decode_entry.ts";

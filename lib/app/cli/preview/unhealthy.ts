@@ -7,12 +7,13 @@ import type { Finding } from "../../../base/model/finding.ts";
 import type { SiteProblem } from "../../../base/model/fleet.ts";
 import type { ShownObject } from "../../../base/model/preview.ts";
 import type { Resource } from "../../../base/model/resource.ts";
+import { parseRecord } from "../../../base/model/service_record.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { makeSnapshot, type Snapshot } from "../../../core/snapshot/snapshot.ts";
 import { isPrimaryEntry } from "../../../core/safety/switch_weights.ts";
 import { mappings } from "../../../kubernetes/sink/live/spec_summary.ts";
-import { drainIgnoredForHealth } from "../../health/ignored_drain.ts";
-import { labelIfAllFailed, parseRecord, withdraw } from "../../health/withdraw.ts";
+import { drainIgnoredForHealth } from "../../admin/ignored_drain.ts";
+import { labelIfAllFailed, withdraw } from "../../health/withdraw.ts";
 
 export function withoutUnhealthy(
   files: Snapshot,

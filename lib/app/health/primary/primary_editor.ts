@@ -5,6 +5,7 @@
  */
 import type { ServedPrimary } from "../../../base/model/primary.ts";
 import type { Resource } from "../../../base/model/resource.ts";
+import { parseRecord } from "../../../base/model/service_record.ts";
 import type { Clock } from "../../../base/util/clock.ts";
 import { STORED_WEIGHT } from "../../../core/convert/switch_route.ts";
 import {
@@ -16,7 +17,7 @@ import {
 import type { Snapshot } from "../../../core/snapshot/snapshot.ts";
 import { endpointsInService } from "../../../core/convert/drain.ts";
 import { choosesPrimary } from "../check_marker.ts";
-import { parseRecord, withEndpoints } from "../withdraw.ts";
+import { withEndpoints } from "../withdraw.ts";
 import type { PrimaryChecks } from "./checks.ts";
 import type { SavedChoices } from "./choices.ts";
 import { PrimaryService, type Switch } from "./primary_service.ts";

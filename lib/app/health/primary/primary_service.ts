@@ -6,8 +6,8 @@ import type { PrimaryFault } from "../../../base/model/check_results.ts";
 import type { ServedPrimary } from "../../../base/model/primary.ts";
 import type { Resource } from "../../../base/model/resource.ts";
 import type { Service } from "../../../base/model/service.ts";
+import { parseRecord } from "../../../base/model/service_record.ts";
 import { checkedEndpoints, type CheckTarget } from "../target.ts";
-import { parseRecord } from "../withdraw.ts";
 import { type Choice, choiceOf, indexOfChoice, type SavedChoices, weightOf } from "./choices.ts";
 import { choosePrimary, type Streak } from "./choose.ts";
 

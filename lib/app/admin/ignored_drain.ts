@@ -3,10 +3,10 @@ import type { Finding } from "../../base/model/finding.ts";
 import { DRAIN_IGNORED } from "../../base/model/ineffective_edit.ts";
 import type { Resource } from "../../base/model/resource.ts";
 import type { Endpoint } from "../../base/model/service.ts";
+import { parseRecord } from "../../base/model/service_record.ts";
 import { canonicalJson } from "../../base/util/canonical_json.ts";
 import { drainedEndpoints, endpointsInService } from "../../core/convert/drain.ts";
-import { hasDrain } from "../admin/drained.ts";
-import { parseRecord } from "./withdraw.ts";
+import { hasDrain } from "./drained.ts";
 
 /** Compares a service's record in the files with the one that its health checks have left. */
 export function drainIgnoredForHealth(
