@@ -7,6 +7,7 @@ import { quickLaunch, Running } from "../running.ts";
 
 const SERVICES = `services:
   - { name: pay, hosts: [pay.test], ports: ["80:443/HTTP"], tls: { caCertificates: /own.crt } }
+  - { name: db, hosts: [db.test], ports: [6379/TCP], addresses: auto, tls: true }
   - name: orders
     ports: [80/HTTP]
     endpoints: [192.0.2.1, 192.0.2.2]
@@ -30,13 +31,18 @@ Deno.test("caller warnings: an instance without sinks reports them once istiod c
   assertEquals(CALLER_RULES, CALL_HAZARD_RULES.map(({ id }) => id));
   await using edge = await Running.start(quickLaunch(), SERVICES);
   using other = await Peer.open(edge.address, PEER_PROTOCOLS.sotw);
-  await other.holds({ "default/pay": [], "default/orders": ["192.0.2.1", "192.0.2.2"] });
+  await other.holds({
+    "default/db": [],
+    "default/pay": [],
+    "default/orders": ["192.0.2.1", "192.0.2.2"],
+  });
   assertEquals(await rulesInStatus(edge), []);
   assert(!edge.process.text.some((line) => CALLER_RULES.some((rule) => line.includes(rule))));
 
   const istiod = await openStream(edge.address, PEER_PROTOCOLS.sotw.path);
   send(istiod, ISTIOD_REQUEST);
   for (const rule of CALLER_RULES) await edge.logged(new RegExp(`pinnace.yaml:\\d+:\\d+.*${rule}`));
-  assertEquals(await rulesInStatus(edge), CALLER_RULES.toSorted());
+  const warnings = CALL_HAZARD_RULES.filter(({ severity }) => severity !== "note");
+  assertEquals(await rulesInStatus(edge), warnings.map(({ id }) => id).sort());
   istiod.end();
 });

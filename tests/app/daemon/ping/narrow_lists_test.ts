@@ -1,5 +1,5 @@
 /** What `ping` and `fleet SITE` read of a cluster with many sites. */
-import { assertEquals, assertMatch } from "@std/assert";
+import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
 import { ClusterDestination } from "../../../../lib/app/daemon/ping/cluster.ts";
 import { followRequest } from "../../../../lib/app/daemon/ping/follow.ts";
 import { meshSteps } from "../../../../lib/app/daemon/ping/mesh.ts";
@@ -143,7 +143,14 @@ Deno.test("ping: a sink reads its own rules by name, and those of other owners",
   add(cluster, "destinationrules", "other", "fra", { host: "other.example" });
   add(cluster, "destinationrules", "limits", "platform", { host: HOST, trafficPolicy: {} });
   using client = new ApiClient(await readAccess({ kubeconfig: cluster.at("kubeconfig") }, "."));
-  const service = { name: "till", namespace: "shop", hosts: [HOST], addresses: [], exportTo: [] };
+  const service = {
+    name: "till",
+    namespace: "shop",
+    hosts: [HOST],
+    addresses: [],
+    exportTo: [],
+    ports: PORTS,
+  };
   const rules = [{ kind: "DestinationRule", name: "shop/till", spec: { host: HOST } }];
   const steps = await meshSteps(client, { service, endpoints: [], rules }, 60_000);
   assertMatch(JSON.stringify(steps), /not be encrypted.*limits/);
@@ -157,7 +164,7 @@ Deno.test("fleet SITE: lists no object a second time", async () => {
   assertEquals(cluster.listed.filter((name) => name === "other"), ["other"]);
 });
 
-Deno.test("ping: shows both shares of a moving service, and reads its machines for a caller", async () => {
+Deno.test("ping: shows no shares without the Service, and reads a move's machines for a caller", async () => {
   await using cluster = await startCluster();
   const host = "cart.shop.svc.cluster.local";
   const machines = "cart-pinnace-machines.shop.svc.cluster.local";
@@ -178,10 +185,7 @@ Deno.test("ping: shows both shares of a moving service, and reads its machines f
 
   const answer = await follow(cluster, "cart", "web");
   assertEquals(answer.result, "passed");
-  assertMatch(
-    textOf(answer),
-    /^ok: 95% .* machines, and 5% to the Kubernetes Service shop\/cart$/m,
-  );
+  assertNotMatch(textOf(answer), /5% to the Kubernetes Service/);
   assertEquals(answer.served.targets.map(({ host, share }) => [host, share]), [
     [host, { of: "cluster", percent: 5 }],
     [machines, { of: "machines", percent: 95 }],
