@@ -72,7 +72,7 @@ const NEWER_FIELDS: readonly string[] = [
     "ports.targetPort",
     "endpoints.serviceAccount",
   ],
-  ...["fromCookies", "outputClaimToHeaders", "spaceDelimitedClaims", "timeout"]
+  ...["fromCookies", "outputClaimToHeaders", "spaceDelimitedClaims", "timeout", "presence"]
     .map((key) => `jwtRules.${key}`),
   ...["withoutHeaders", "sourceNamespace", "statPrefix"].map((key) => `match.${key}`),
   ...["retries.retryRemoteLocalities", "retries.backoff", "redirect.port", "redirect.scheme"],

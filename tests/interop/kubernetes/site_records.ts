@@ -60,15 +60,15 @@ async function restored(s: Scenario): Promise<void> {
   const lacksRights = async () =>
     /update on configmaps/.test(JSON.stringify(await replica.status()));
   await replica.eventually("it names the missing rights", lacksRights, true);
-  for (const name of ["osl", "rom", "gone"]) await sites.join(name);
+  for (const name of ["vie", "rom", "gone"]) await sites.join(name);
   assertMatch((await pinnace("revoke", "rom", ...flags)).stderr, /update on configmaps/);
   const token = await bench.invite("lis", "--address", `127.0.0.1:${sites.port}`);
   await s.kube.grant(s.limitedUser, [CONFIG_MAP_RULE], s.name);
-  for (const name of ["osl", "rom", "gone", "lis"]) await copyHas(s, name, `edge/${name}`);
+  for (const name of ["vie", "rom", "gone", "lis"]) await copyHas(s, name, `edge/${name}`);
   await replica.eventually("the alert ends", lacksRights, false);
   await kubectl(s, "delete", "lease", idOf("gone"));
   await copyHas(s, "gone", '"removed"');
-  const read = () => Promise.all(["osl", "rom", "gone"].map((name) => recordOf(s, name)));
+  const read = () => Promise.all(["vie", "rom", "gone"].map((name) => recordOf(s, name)));
   const before = await read();
 
   await documented(s, "get");
@@ -78,16 +78,16 @@ async function restored(s: Scenario): Promise<void> {
   await documented(s, "create");
   await ready(await replica.start());
   await replica.eventually("the records are back", read, before);
-  await sites.start("osl", [sites.service("osl", "127.0.77.3:8080")]);
+  await sites.start("vie", [sites.service("vie", "127.0.77.3:8080")]);
   await fails(/expired when the receiver was restored/, ...bench.joinArguments(token, "thief"));
 
-  await succeeds("revoke", "osl", "--wait", ...flags);
+  await succeeds("revoke", "vie", "--wait", ...flags);
   const revoked = await read();
   await replica.stop();
   await kubectl(s, "delete", "configmaps,secrets", "--all");
   await documented(s, "create");
   await ready(await replica.start());
-  await copyHas(s, "osl", "revoked");
+  await copyHas(s, "vie", "revoked");
   assertEquals(await read(), revoked, "a stale copy changes no Lease");
 
   await kubectl(s, "delete", "leases", "--selector", "pinnace/enrolment", "--wait=false");
