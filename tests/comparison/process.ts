@@ -114,6 +114,11 @@ export class Process implements AsyncDisposable {
     return this.#running?.stderr ?? "";
   }
 
+  /** The flags with which a command finds this process. */
+  get adminFlags(): string[] {
+    return ["--admin", this.#admin!, "--store", `${this.folder}/store`];
+  }
+
   async start(): Promise<void> {
     const args = ["--config", `${this.folder}/pinnace.yaml`, "--store", `${this.folder}/store`];
     const running = this.#running = starting.run(this.#methods, () => new InProcess(args));
