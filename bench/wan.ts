@@ -68,8 +68,10 @@ async function measureLinks(context: BenchContext, site: GeneratedConfig) {
   for (const relay of relays) relay.cut();
   await synced(Math.max(...streams.map(({ key }) => key)));
   for (const holder of [receiver, puller]) {
-    const services = (await holder.status()).snapshot!.resources["ServiceEntry"];
-    if (services !== site.services) throw new Error(`${services} of ${site.services} arrived`);
+    // A push is acknowledged before it is published.
+    await holder.process.expect(`${site.services} services are published`, async () => {
+      return (await holder.status()).snapshot?.resources["ServiceEntry"] === site.services;
+    }, LONG_WAIT);
   }
   const [push, pull] = ["mcp-sink", "ads-delta"].map((protocol, at): LinkBytes => ({
     first: first[at]!,

@@ -13,11 +13,14 @@ const RANGE = { from: 23_000, size: 9000 };
 
 const tried = new Set<number>();
 
+/** The processes of one suite share `TEST_RUN_ID`, and suites that CI runs side by side `CI_RUN_ID`. */
+const GROUP = Deno.env.get("CI_RUN_ID") ?? Deno.env.get("TEST_RUN_ID") ?? Deno.pid;
+
 /**
  * The prefix of a folder that reserves a port. A port that was handed out appears free until it is
- * bound, and parallel test files share no memory. The processes of one run share `TEST_RUN_ID`.
+ * bound, and parallel test files share no memory.
  */
-const RESERVATION = `${tmpdir()}/pinnace-${Deno.env.get("TEST_RUN_ID") ?? Deno.pid}-port-`;
+const RESERVATION = `${tmpdir()}/pinnace-${GROUP}-port-`;
 
 /** Returns `count` ports from {@link freePort}. */
 export function freePorts(count: number): number[] {
