@@ -10,6 +10,14 @@ export interface Backoff {
 export const DIAL_BACKOFF: Backoff = { initial: 1000, max: 30_000 };
 
 /**
+ * Whether a connection that was up for so many milliseconds resets the backoff. A peer that crashes
+ * in a loop is thus retried slowly, but a balancer that ends every stream after 9 s delays nothing.
+ */
+export function resetsBackoff(upFor: number): boolean {
+  return upFor >= 5000;
+}
+
+/**
  * Returns the delay in milliseconds before retry number `attempt`, starting at 1. `random` (0 to 1)
  * reduces the exponential delay by up to half.
  */

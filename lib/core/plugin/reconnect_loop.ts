@@ -1,12 +1,14 @@
 /** The reconnect loop of all sources and sinks. */
-import { type Backoff, backoffDelay, DIAL_BACKOFF } from "../../base/util/backoff.ts";
+import {
+  type Backoff,
+  backoffDelay,
+  DIAL_BACKOFF,
+  resetsBackoff,
+} from "../../base/util/backoff.ts";
 import type { Clock } from "../../base/util/clock.ts";
 import { errorMessage } from "../../base/util/error_message.ts";
 import { phrasePattern, RECONNECT_PHRASES } from "../../base/model/wire_phrases.ts";
 import type { StandbyVerdict } from "../../base/model/standby.ts";
-
-/** Time up that resets the backoff, so that a crash-looping peer is retried slowly. Milliseconds. */
-const STABLE = 30_000;
 
 /** The backoff of a link that hurries. A switch must pass two such links within 10 s. */
 const HURRIED_BACKOFF: Backoff = { initial: 1000, max: 3000 };
@@ -154,7 +156,7 @@ export class ReconnectLoop {
   #leaveUp(): void {
     const now = this.#timing.clock.now();
     const upFor = this.#state.kind === "up" ? now - this.#state.since : 0;
-    if (upFor >= STABLE) this.#failures = 0;
+    if (resetsBackoff(upFor)) this.#failures = 0;
     if (Math.min(upFor, now - (this.#hurriedAt ?? now)) >= HURRY_TIME) this.#hurriedAt = undefined;
     this.#downSince ??= now;
   }

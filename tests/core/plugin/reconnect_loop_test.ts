@@ -53,3 +53,22 @@ Deno.test("reconnect loop: it hurries until it has been up for a minute", async 
   loop.hurry();
   assertEquals(await fail(8), 3000, "a switch just before the failure");
 });
+
+Deno.test("reconnect loop: a stream that has worked resets the backoff", async () => {
+  const delaysAfterStreamsOf = async (life) => {
+    const clock = new FakeClock();
+    const loop = new ReconnectLoop({ clock, random: () => 0 });
+    const delays = [];
+    while (delays.length < 4) {
+      loop.up();
+      await clock.advance(life);
+      const waiting = loop.wait(new AbortController().signal, undefined, (one) => delays.push(one));
+      await clock.advance(delays.at(-1));
+      await waiting;
+    }
+    return delays;
+  };
+  assertEquals(await delaysAfterStreamsOf(9000), [1000, 1000, 1000, 1000]);
+  assertEquals(await delaysAfterStreamsOf(15_000), [1000, 1000, 1000, 1000]);
+  assertEquals(await delaysAfterStreamsOf(1000), [1000, 2000, 4000, 8000]);
+});

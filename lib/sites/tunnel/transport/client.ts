@@ -1,5 +1,6 @@
 /** The edge's end of a tunnel. It opens the next tunnel before it gives up the last. */
 
+import { resetsBackoff } from "../../../base/util/backoff.ts";
 import { type Clock, monotonicClock } from "../../../base/util/clock.ts";
 import { errorMessage } from "../../../base/util/error_message.ts";
 import {
@@ -43,8 +44,7 @@ export interface TunnelClientOptions extends BackendOptions, ConnectionObserver 
   readonly clock?: Clock;
 }
 
-/** Times are in milliseconds. A tunnel that lasted this long resets the backoff. */
-const STABLE_AFTER = 5000;
+/** In milliseconds. */
 const CERTIFICATE_POLL = 30_000;
 const SHUTTING_DOWN = "the edge is closing its tunnel";
 
@@ -276,7 +276,7 @@ export class TunnelClient implements AsyncDisposable {
     this.#report(failure);
     if (this.#links.need === this.#need) return;
     this.#need = this.#links.need;
-    if (now - this.#openedAt >= STABLE_AFTER) this.#redial.reset();
+    if (resetsBackoff(now - this.#openedAt)) this.#redial.reset();
     this.#waiting.abort();
   }
 

@@ -2,7 +2,7 @@
  * Runs a registry source: connects to its servers in turn, and reconnects after a failure. Import
  * this file only when the source starts, so that it costs nothing when unused.
  */
-import { type Backoff, backoffDelay } from "../../../base/util/backoff.ts";
+import { type Backoff, backoffDelay, resetsBackoff } from "../../../base/util/backoff.ts";
 import { errorMessage } from "../../../base/util/error_message.ts";
 import type { SourceSettings } from "../../../base/model/settings.ts";
 import type { SourceContext } from "../../plugin/source.ts";
@@ -13,9 +13,6 @@ import { entryOptions, namespaceProblem } from "./options.ts";
 
 /** Short, because endpoints go stale while the registry is not followed. */
 const BACKOFF: Backoff = { initial: 250, max: 5000 };
-
-/** The connected time that resets the backoff. Milliseconds. */
-const STABLE = 10_000;
 
 /** Follows a registry until `signal` is aborted, and reconnects by itself. */
 export async function runRegistry(
@@ -56,7 +53,7 @@ async function rotate(
       context.up(address);
     });
     if (signal.aborted) return;
-    failures = upSince !== undefined && clock.now() - upSince >= STABLE ? 1 : failures + 1;
+    failures = upSince !== undefined && resetsBackoff(clock.now() - upSince) ? 1 : failures + 1;
     const round = failures % addresses.length === 0 ? failures / addresses.length : 1;
     const delay = backoffDelay(round, random(), BACKOFF);
     context.down(address, reason, delay);
