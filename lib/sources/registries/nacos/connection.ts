@@ -28,7 +28,7 @@ const MAX_UNSENT_ANSWERS = 200_000;
 
 const SUCCESS = 200;
 /** Values of `errorCode`. */
-const UNREGISTERED = 301;
+export const UNREGISTERED = 301;
 export const FORBIDDEN = 403;
 
 /** Nacos answered a request with an error. */

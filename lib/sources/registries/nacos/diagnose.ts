@@ -21,7 +21,14 @@ import {
 } from "../../../core/plugin/diagnosis/step.ts";
 import { serviceSteps, unmatchedSteps } from "../common/diagnose.ts";
 import { emptyHint, InitialState, permissionHint, selected } from "./client.ts";
-import { Connection, type ConnectionOptions, REQUEST_PATH, TIMEOUT } from "./connection.ts";
+import {
+  Connection,
+  type ConnectionOptions,
+  Refusal,
+  REQUEST_PATH,
+  TIMEOUT,
+  UNREGISTERED,
+} from "./connection.ts";
 import type { NacosConfig } from "./keys.ts";
 import { Login, LoginError, readCredentials } from "./login.ts";
 import { isForbidden, Naming } from "./naming.ts";
@@ -35,6 +42,10 @@ import { lacksMethod } from "../../../core/net/dial/dial_failure.ts";
 type Config = NacosConfig & SourceSettings;
 
 const CONSOLE_PORT = 8080;
+
+const GRPC_PROXY_REMEDY =
+  "Nacos needs all calls of a client on one connection, which a gRPC proxy does not keep; " +
+  "pass the gRPC port through as TCP, in nginx with `stream` in place of `grpc_pass`";
 
 /** Implements `Source.diagnose`. Its subscriptions end with its connections. */
 export async function diagnose(
@@ -181,9 +192,12 @@ async function readSteps(
       warnings.push(...await explainEmpty(target, naming, empty, options));
     } catch (error) {
       const detail = `cannot ${what}: ${errorMessage(error)}`;
-      return isForbidden(error)
-        ? [failed("authorization", detail, permissionHint(target, namespace))]
-        : [failed("protocol", detail, "try again, or read the log of Nacos")];
+      if (isForbidden(error)) {
+        return [failed("authorization", detail, permissionHint(target, namespace))];
+      }
+      const isProxied = error instanceof Refusal && error.code === UNREGISTERED;
+      const remedy = isProxied ? GRPC_PROXY_REMEDY : "try again, or read the log of Nacos";
+      return [failed("protocol", detail, remedy)];
     }
   }
   return [

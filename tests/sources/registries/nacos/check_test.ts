@@ -3,7 +3,7 @@ import type { EntryReport } from "../../../../lib/app/cli/check/report.ts";
 import { summary, writeConfig } from "../../../app/cli/check/checking.ts";
 import { pinnace } from "../../../app/cli/command.ts";
 import { TempFolder } from "../../../core/net/tls/certificates.ts";
-import { FakeNacos } from "./fake_server.ts";
+import { FakeNacos, refusal } from "./fake_server.ts";
 
 type Cases = Readonly<Record<string, readonly [entry: object, expected: RegExp]>>;
 
@@ -34,6 +34,17 @@ Deno.test("nacos case 10: check names the gRPC port if only the HTTP port is ope
     down: [{ nacos: `127.0.0.1:${grpcPort}`, grpcPort }, /failed tcp: .* neither is the HTTP/],
     swapped: [{ ...nacos.entry, grpcPort: nacos.http.port }, /failed protocol: /],
   });
+});
+
+Deno.test("nacos check: explains a proxy that gives each call its own connection", async () => {
+  await using folder = await TempFolder.create();
+  await using nacos = await FakeNacos.start();
+  nacos.intercept = ({ type }) =>
+    type === "ServerCheckRequest" ? undefined : refusal(301, "Connection is unregistered.");
+  const path = await writeConfig(folder, { include: [nacos.entry] });
+  const { code, stdout } = await pinnace("check", path, "--timeout", "3s");
+  assertEquals(code, 1);
+  assertMatch(stdout, /error 301[^]*pass the gRPC port through as TCP/);
 });
 
 Deno.test("nacos check: reports missing and wrong credentials, and shows no secret", async () => {
