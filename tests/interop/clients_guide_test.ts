@@ -2,6 +2,7 @@
 /** Runs the Envoy and proxyless gRPC configurations in docs/reference/clients.md. */
 import { assertEquals } from "@std/assert";
 import { load } from "js-yaml";
+import { runsInFull } from "../scale.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { ENVOY, Envoy } from "./lib/envoy.ts";
 import type { JsonObject } from "./lib/envoy_bootstrap.ts";
@@ -13,6 +14,7 @@ import { sendOne } from "./lib/load.ts";
 import { Pinnace, type PinnaceConfig } from "./lib/pinnace.ts";
 import { freePort } from "./lib/ports.ts";
 import { through } from "./lib/served_envoy.ts";
+import { until } from "./lib/wait.ts";
 
 interopTest("clients guide: the Envoy configuration works", [ENVOY], async () => {
   await using fleet = new Fleet(["orders"]);
@@ -34,6 +36,14 @@ interopTest("clients guide: the Envoy configuration works", [ENVOY], async () =>
   const [curl] = blocks(guide, "sh");
   const host = /-H 'Host: (\S+)'/.exec(curl!)![1]!;
   assertEquals(await sendOne(through(port, host)), "orders");
+
+  if (runsInFull("clients guide: the wait until Envoy notices a silent Pinnace")) {
+    pinnace.process.signal("SIGSTOP");
+    const isConnected = "control_plane.connected_state";
+    await until("Envoy gives up the connection", async () => {
+      return (await envoy.stats(isConnected)).get(isConnected) === 0;
+    }, { deadline: 60_000, every: 500 }).finally(() => pinnace.process.signal("SIGCONT"));
+  }
 });
 
 interopTest(
