@@ -53,14 +53,18 @@ export async function preview(
   const verdicts = await settle(draft, admitted, signal);
   return {
     sources: sources.map(({ source }) => {
-      const site = policyOf({ name: source }, rules)?.site;
-      const owner = site === undefined ? source : siteSourceName(site);
+      const owner = ownerOf(source, rules);
       const before = draft.objectsOf(owner, "before");
       const after = draft.objectsOf(owner, "after");
       return { source, before, after, ...verdicts.get(source) ?? NO_VERDICT };
     }),
     affected: [...draft.affected()],
   };
+}
+
+export function ownerOf(source: string, rules: PreviewHost["rules"]): string {
+  const site = policyOf({ name: source }, rules)?.site;
+  return site === undefined ? source : siteSourceName(site);
 }
 
 interface Admitted {

@@ -191,6 +191,23 @@ for (const kind of RECEIVERS) {
         const authorization = `Bearer ${await Deno.readTextFile(repository.flags[3])}`;
         assertEquals([await post({}), await post({ authorization })], [401, 400]);
       });
+
+      await step("a request beyond the limits is refused, and frees its turn", async () => {
+        const token = await Deno.readTextFile(repository.flags[3]);
+        const post = async (body) => {
+          const response = await fetch(`http://${repository.flags[1]}/api/v1/preview`, {
+            method: "POST",
+            headers: { authorization: `Bearer ${token}`, "content-type": "application/json" },
+            body,
+          });
+          return `${response.status} ${(await response.json()).error}`;
+        };
+        const repeated = (times) => JSON.stringify(Array(times).fill({ source: sourceOf("ams") }));
+        assertMatch(await post(repeated(20_000)), /^413 .* 10000 sites/);
+        assertMatch(await post(`[[${"{},".repeat(1_000_000)} not JSON`), /^413 /);
+        assertMatch(await post(repeated(3)), /^409 .* 2 machines of one site/);
+        assertEquals(await post(repeated(1)), "200 undefined");
+      });
       return;
     }
 
