@@ -30,11 +30,14 @@ export const HELM_KEEPS = "helm.sh/resource-policy=keep";
 
 /**
  * The step between annotating an object and labelling it. `helm uninstall` ignores the annotation.
+ * A sync of Argo CD restores an annotation that Git sets, and can then prune the object.
  * After the word "run", a terminal would show the rest of the remedy as one command.
  */
 export const RELEASE_STEP = {
   Helm: "remove it from the chart and do a helm upgrade, also before a helm uninstall",
-  GitOps: "remove it from Git and let that sync",
+  "Argo CD": "if Git sets either annotation, give it this value there too and let that sync; " +
+    "then remove the object from Git and let that sync",
+  Flux: "remove it from Git and let that sync",
 } as const;
 
 /** The alternative to the grants for metadata in a handover. */

@@ -1,6 +1,7 @@
 /** The last section of `pinnace fleet SITE`: the commands that hand objects over to the site. */
-import { HELM_KEEPS, RELEASE_STEP, REMOVE_METADATA } from "../../../base/model/adoption.ts";
+import { RELEASE_STEP, REMOVE_METADATA } from "../../../base/model/adoption.ts";
 import type { FleetSite } from "../../../base/model/fleet.ts";
+import { KEEP_ANNOTATIONS } from "../../../kubernetes/sink/live/managers.ts";
 import { CAPTURE_PREFIX } from "../../../sources/grants/captured_ports.ts";
 import { cell, type TableLayout, textLine } from "../output/text_table.ts";
 
@@ -34,10 +35,7 @@ function addressComments(commands: readonly string[], instead: readonly string[]
 }
 
 function releaseComments(commands: readonly string[]): string[] {
-  const steps = commands.filter((one) => one.startsWith("kubectl annotate ")).map((one) =>
-    one.includes(HELM_KEEPS)
-      ? `For each object from Helm, now ${RELEASE_STEP.Helm}.`
-      : `For each object from Argo CD or Flux, now ${RELEASE_STEP.GitOps}.`
-  );
-  return Array.from(new Set(steps), (step) => `# ${step}`);
+  return (["Helm", "Argo CD", "Flux"] as const)
+    .filter((tool) => commands.some((one) => one.includes(KEEP_ANNOTATIONS[tool][0])))
+    .map((tool) => `# For each object from ${tool}: ${RELEASE_STEP[tool]}.`);
 }

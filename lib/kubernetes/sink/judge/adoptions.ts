@@ -174,7 +174,7 @@ class Advisor {
     const steps = adoptionCommands([adoption]).map((command) => `\`${command}\``);
     const manager = claim.held.find((live) => live.manager)?.manager;
     const labelling = steps.findIndex((step) => step.startsWith("`kubectl label"));
-    if (manager) steps.splice(labelling, 0, RELEASE_STEP[manager === "Helm" ? "Helm" : "GitOps"]);
+    if (manager && manager !== "controller") steps.splice(labelling, 0, RELEASE_STEP[manager]);
     const grants = this.#input.grantsOf?.(claim);
     const [addressing] = addressCommands([adoption]);
     if (addressing && !grants?.confined) steps.unshift(DECLINE_ADDRESS);

@@ -216,7 +216,7 @@ const TOOLS = [
       annotations: { "argocd.argoproj.io/tracking-id": "x" },
       labels: { "app.kubernetes.io/instance": "x" },
     },
-    /Prune=false,Delete=false \S+=IgnoreExtraneous`, then remove it from Git.*`kubectl label/,
+    /Prune=false,Delete=false \S+=IgnoreExtraneous`, then if Git sets either .* there too .*; then remove the object from Git.*`kubectl label/,
     { "argocd.argoproj.io/compare-options": "IgnoreExtraneous" },
   ],
   [
