@@ -52,8 +52,8 @@ export class Move extends World {
     return remove;
   }
 
-  async setPod(ready: boolean, service = "a"): Promise<void> {
-    await setPod(this, service, ready);
+  async setPod(ready: boolean, service = "a", slice: object = {}): Promise<void> {
+    await setPod(this, service, ready, slice);
     await this.time.sleep(AT_ONCE);
   }
 

@@ -246,7 +246,10 @@ async function recordedTlsStages(s, release) {
   );
 }
 
-/** The sites return with the files of their second machines. Only the route of 0.9.0 is renamed. */
+/**
+ * The sites return with the files of their second machines. Only the route changes: it avoids the
+ * missing Service, and that of 0.9.0 is renamed.
+ */
 async function recordedMachines(s, release) {
   const { namespace } = await restore(s, clusterFixtureUrl(release, "-machines"));
   const kinds = ["ServiceEntry", "WorkloadEntry", "DestinationRule", "VirtualService"];
@@ -265,9 +268,14 @@ async function recordedMachines(s, release) {
   const [entries, workloads, rules, routes] = await read();
   const services = entries.filter(({ metadata }) => metadata.name !== PROBE_NAME);
   assertEquals([services, workloads, rules], recorded.slice(0, -1));
+  const expected = recorded.at(-1)[0].spec;
+  for (const { route: [machines, pods] } of [...expected.http, ...expected.tcp]) {
+    machines.weight = 100;
+    delete pods.weight;
+  }
   assertEquals(
     routes.map(({ metadata, spec }) => [metadata.name, spec]),
-    [["orders-pinnace-machines", recorded.at(-1)[0].spec]],
+    [["orders-pinnace-machines", expected]],
   );
 
   await replica.stop();

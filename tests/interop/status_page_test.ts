@@ -274,6 +274,7 @@ async function replicaShowsMove(s: Scenario): Promise<void> {
   await kube.request("POST", slices, {
     metadata: { name: "orders", labels: { "kubernetes.io/service-name": "orders" } },
     addressType: "IPv4",
+    ports: [{ name: "http", port: 80 }],
     endpoints: [{ addresses: ["10.1.0.1"], conditions: { ready: true } }],
   });
   const edge = await s.start({ instance: "fra", sinks: [replica.sink], services: services(20) });

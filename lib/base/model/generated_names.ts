@@ -28,10 +28,12 @@ export function generatedNames(
 ): Readonly<Record<GeneratedKind, readonly string[]>> {
   const { name, hosts, toCluster } = service;
   const derived = toCluster === undefined ? [] : [machinesName(name)];
+  // The application that moves into the cluster may bring a DestinationRule with its own name.
+  const first = toCluster === undefined ? name : numberedName(name, 0);
   // Above 0, the service's own host leads to pods, to which its policy does not apply.
   const rules = toCluster
     ? []
-    : hosts.map((_host, index) => index === 0 ? name : numberedName(name, index));
+    : hosts.map((_host, index) => index === 0 ? first : numberedName(name, index));
   return {
     ServiceEntry: [name, ...derived],
     VirtualService: routedHosts(service).map((one) => one.name),

@@ -105,6 +105,19 @@ function fits(protocol: string, declared: ProtocolFamily | undefined): boolean {
   return declared === undefined ? own !== "tcp" : declared === own;
 }
 
+/**
+ * Whether each of a service's `ports` that the Service has leads to a pod. `servingPorts` are the
+ * names of the Service's ports on which a pod can serve.
+ */
+export function hasPodsFor(
+  ports: readonly number[],
+  found: ClusterService,
+  servingPorts: readonly string[],
+): boolean {
+  const called = found.ports?.filter(({ number }) => ports.includes(number)) ?? [];
+  return servingPorts.length > 0 && called.every(({ name }) => servingPorts.includes(name));
+}
+
 export function missingService({ service, share }: Omit<Move, "ports">): MoveAdvice {
   return {
     reason: `\`toCluster\` is ${share}, but there is no Kubernetes Service ${service}, so the ` +
@@ -118,7 +131,8 @@ export function withoutReadyPod({ service, share }: Omit<Move, "ports">): MoveAd
   return {
     reason: `the machines take the pods' ${share}% now, because the Kubernetes Service ` +
       `${service} has no ready pod`,
-    remedy: "repair the pods, which get their share back as soon as one is ready",
+    remedy: "repair the pods, or a `targetPort` that they lack; they get their share back as " +
+      "soon as one is ready",
     machinesStandIn: true,
   };
 }

@@ -21,7 +21,7 @@ export function entryServicesOf(service: Service): readonly Service[] {
   if (toCluster === undefined) return [service];
   const annotations = { ...plain.annotations, [TO_CLUSTER_ANNOTATION]: String(toCluster) };
   // When the key is added or removed, this entry has all the traffic. At 0 it must not change.
-  const own = toCluster === 0 ? plain : withoutEffectOnPods(plain);
+  const own = toCluster === 0 ? service : withoutEffectOnPods(plain);
   return [{ ...own, annotations }, machinesOf(plain)];
 }
 

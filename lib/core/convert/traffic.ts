@@ -35,7 +35,8 @@ export function toDestinationRules(
 ): readonly NamedRule<DestinationRule>[] {
   const { hosts, subsets = {} } = service;
   const names = Object.keys(subsets).sort();
-  return generatedNames(service).DestinationRule.flatMap((name, index) => {
+  // A further name is that of a moving service's machines, which are converted as a service too.
+  return generatedNames(service).DestinationRule.slice(0, hosts.length).flatMap((name, index) => {
     const host = hosts[index]!;
     const trafficPolicy = toTrafficPolicy(service, endpoints, host);
     if (names.length === 0 && trafficPolicy === undefined) return [];

@@ -7,7 +7,9 @@ import { LabelledItems } from "../../base/util/indexes/label_indexes.ts";
 import type { Labels } from "../../base/util/indexes/selector_index.ts";
 import { keyOf, type ObjectName } from "../../base/model/blocks.ts";
 import { machinesName, movedServiceOf } from "../../base/model/cluster_move.ts";
+import { generatorsOf } from "../../base/model/generated_names.ts";
 import { namespaceOf } from "../../base/model/resource.ts";
+import { RULE_KINDS } from "../../base/model/shared_hosts.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../snapshot/instances.ts";
 
 /** The fields that decide a loss. `labels` are a WorkloadEntry's; the rest are a ServiceEntry's. */
@@ -56,7 +58,7 @@ export class ChangeSet {
    * Returns the lost objects. An object is lost if it is removed. A ServiceEntry is also lost if it
    * loses all its hosts, or all its endpoints, inline or selected, unless its registry reports them
    * out of service. Such an entry may itself be unchanged. The objects that `toCluster` derives
-   * from a service are lost only with that service, and they replace the route of its own name.
+   * from a service are lost only with that service, and they replace the rules of its own name.
    */
   losses(): OutlineChange[] {
     const removed = this.#changes.filter(({ before, after }) => before && !after);
@@ -66,9 +68,11 @@ export class ChangeSet {
       lost.filter(({ kind }) => kind === SERVICE_ENTRY).map(({ name }) => name),
     );
     return lost.filter(({ kind, name }) => {
-      if (kind === "VirtualService" && this.#willHaveEntry(machinesName(name))) return false;
-      const moved = movedServiceOf(name);
-      return moved === undefined || services.has(moved);
+      const moved = RULE_KINDS.includes(kind)
+        ? generatorsOf(kind, name).find((one) => this.#hasEntry(machinesName(one)))
+        : undefined;
+      const service = moved ?? movedServiceOf(name);
+      return service === undefined || services.has(service);
     });
   }
 
@@ -123,9 +127,9 @@ export class ChangeSet {
     }
   }
 
-  #willHaveEntry(name: string): boolean {
-    const change = this.#services.get(name);
-    return (change ? change.after : this.#selections.service(name)) !== undefined;
+  /** Whether the set has the entry before or after the changes. */
+  #hasEntry(name: string): boolean {
+    return this.#services.has(name) || this.#selections.service(name) !== undefined;
   }
 
   #without(keys: ReadonlySet<string>): ChangeSet {

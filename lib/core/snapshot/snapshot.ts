@@ -132,10 +132,8 @@ function namesOfServices(kind: string, services: Collection): ReadonlySet<string
     Array.from(services).flatMap(({ bytes }) => {
       // The cast is safe because the store verifies what it reads.
       const { service } = JSON.parse(decoder.decode(bytes)) as ServiceRecord;
-      // A snapshot of 0.9.0 has the route of a move under the service's own name.
-      const stored = own === "VirtualService" && service.toCluster !== undefined
-        ? service.name
-        : [];
+      // A snapshot has the service's own name for a move's route in 0.9.0, and its rule in 0.10.0.
+      const stored = service.toCluster === undefined ? [] : service.name;
       return generatedNames(service)[own].concat(stored).map((name) =>
         `${service.namespace}/${name}`
       );

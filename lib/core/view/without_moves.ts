@@ -3,6 +3,7 @@
  * it lacked that key: one entry, whose machines have the policy and all of the traffic.
  */
 import { machinesHost, machinesName, movedServiceOf } from "../../base/model/cluster_move.ts";
+import { numberedName } from "../../base/model/generated_names.ts";
 import type { Resource } from "../../base/model/resource.ts";
 import { cachedByIdentity } from "../../base/util/cached_by_identity.ts";
 import { encodeResource } from "../../base/wire/encode_resource.ts";
@@ -52,8 +53,12 @@ const undoMoves = cachedByIdentity((snapshot: Snapshot): Snapshot => {
   if (last?.key !== key) last = { key, map: Collection.mapper((one) => ownRoutes(one, hosts)) };
   const rules = collections.get(RULE)!;
   const policies = derived.flatMap((name) => rules.get(name) ?? []);
+  const atZero = policies.map(({ name }) => numberedName(movedServiceOf(name)!, 0));
   collections.set(SERVICE_ENTRY, entries.patch([], derived));
-  collections.set(RULE, rules.patch(policies.map((one) => ownRule(one, hosts)), derived));
+  collections.set(
+    RULE,
+    rules.patch(policies.map((one) => ownRule(one, hosts)), [...derived, ...atZero]),
+  );
   collections.set(ROUTE, last.map(collections.get(ROUTE)!));
   return { ...snapshot, collections };
 });

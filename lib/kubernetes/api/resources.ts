@@ -32,7 +32,9 @@ export interface ApiObject {
   readonly spec?: Readonly<Record<string, unknown>>;
   readonly status?: unknown;
   /** An EndpointSlice has these in place of a `spec`. */
+  readonly addressType?: unknown;
   readonly endpoints?: unknown;
+  readonly ports?: unknown;
 }
 
 /** The objects of one kind in one namespace, or in all if `namespace` is empty. */

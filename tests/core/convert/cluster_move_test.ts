@@ -32,8 +32,13 @@ const at = (share: number) => objectsOf(`${KEYS}\ntoCluster: ${share}`);
 
 Deno.test("cluster_move: at 0, the service's own entry and rule are as without the key", () => {
   const plain = objectsOf(KEYS);
-  for (const key of ["ServiceEntry a", "DestinationRule a"]) {
-    assertEquals(at(0)[key].spec, plain[key].spec);
+  assertEquals(at(0)["ServiceEntry a"].spec, plain["ServiceEntry a"].spec);
+  assertEquals(at(0)["DestinationRule a-host-1"].spec, plain["DestinationRule a"].spec);
+});
+
+Deno.test("cluster_move: no rule or route has the name that the application would use", () => {
+  for (const share of [0, 5, 100]) {
+    assertEquals(Object.keys(at(share)).filter((key) => key.endsWith(" a")), ["ServiceEntry a"]);
   }
 });
 
@@ -63,7 +68,7 @@ Deno.test("cluster_move: above 0, the pods get neither the machines nor their po
     { "Outside-80": 8080, "Outside-7000": 7001 },
   ]);
   assertEquals(addresses, objectsOf(KEYS)["ServiceEntry a"].spec.addresses);
-  assertEquals(objects["DestinationRule a"], undefined);
+  assertEquals(objects["DestinationRule a-host-1"], undefined);
 });
 
 Deno.test("cluster_move: each port has both types of route, without a weight of 0", () => {

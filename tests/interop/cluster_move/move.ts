@@ -56,7 +56,8 @@ export class Move {
   async #moveIn(callers: Callers): Promise<void> {
     const { client } = this.#world;
     await this.save({ toCluster: 0 });
-    await this.#awaitObjects(["", "-pinnace-machines"]);
+    const rule = "trafficPolicy" in (this.#options.keys ?? {}) ? ["-host-1"] : [];
+    await this.#awaitObjects(["", ...rule, "-pinnace-machines"]);
     await awaitEdits(this.#world, this.#options.site);
     await callers.reach("the key is added", "machine");
     await this.#changeAddress(callers, client.cutByNewService, () => this.service.create());

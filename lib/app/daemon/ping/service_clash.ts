@@ -2,6 +2,7 @@
 import { errorMessage } from "../../../base/util/error_message.ts";
 import {
   findServiceFault,
+  hasPodsFor,
   missingService,
   type Move,
   type MoveAdvice,
@@ -16,7 +17,7 @@ import {
 } from "../../../core/plugin/diagnosis/step.ts";
 import { hasStatus } from "../../../kubernetes/api/errors.ts";
 import { type ApiResources, SERVICE } from "../../../kubernetes/api/resources.ts";
-import { hasReadyEndpoint, slicesOf } from "../../../kubernetes/sink/live/ready_pods.ts";
+import { servingPortsOf, slicesOf } from "../../../kubernetes/sink/live/ready_pods.ts";
 import { clusterServiceOf } from "../../../kubernetes/sink/live/spec_summary.ts";
 import { readService } from "../../../kubernetes/sink/mesh/service_waypoint.ts";
 import { listNamed } from "./narrow_lists.ts";
@@ -56,11 +57,13 @@ export async function moveSteps(
     const found = await readService(resources, move.service, signal);
     const advised = ({ reason, remedy }: MoveAdvice) => [warning("mesh", reason, remedy)];
     if (found === undefined) return move.share === 0 ? [] : advised(missingService(move));
-    const fault = findServiceFault(move, clusterServiceOf(found.spec ?? {}));
+    const service = clusterServiceOf(found.spec ?? {});
+    const fault = findServiceFault(move, service);
     if (fault !== undefined) return advised(fault);
     if (move.share === 0) return [];
-    const slices = await resources.list(slicesOf(move.service), {}, hasReadyEndpoint, signal);
-    return slices.objects.includes(true) ? [] : advised(withoutReadyPod(move));
+    const slices = await resources.list(slicesOf(move.service), {}, servingPortsOf, signal);
+    const ports = move.ports.map(({ number }) => number);
+    return hasPodsFor(ports, service, slices.objects.flat()) ? [] : advised(withoutReadyPod(move));
   } catch (error) {
     return [
       unverified(

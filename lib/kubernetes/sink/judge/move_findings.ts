@@ -38,6 +38,23 @@ export function routeMissesMachines(route: string, service: string): MoveAdvice 
   };
 }
 
+export function subsetMissesMachines(route: string, subset: string): MoveAdvice {
+  return {
+    reason: `the VirtualService ${route} reaches only the pods, because its subset ${subset} ` +
+      "selects no machine",
+    remedy: "remove the subset from that route until the move is complete",
+  };
+}
+
+export function policyMissesMachines(route: string, rule: string, field: string): MoveAdvice {
+  const effect = field === "tls" ? "fails at the machines" : "can reach the pods";
+  return {
+    reason: `the VirtualService ${route} ${effect}, because the DestinationRule ${rule} has ` +
+      `\`${field}\``,
+    remedy: `${ADOPT_ROUTE}; or remove that setting until the move is complete`,
+  };
+}
+
 export function lacksWaypoint(
   service: string,
   labels: Readonly<Record<string, string>>,

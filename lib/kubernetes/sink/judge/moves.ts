@@ -11,14 +11,9 @@ import {
 } from "../../../base/model/cluster_move.ts";
 import { fullHost } from "../../../base/model/full_host.ts";
 import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
-import {
-  findServiceFault,
-  missingService,
-  type MoveAdvice,
-  withoutReadyPod,
-} from "../../../base/model/service_clash.ts";
+import { findServiceFault } from "../../../base/model/service_clash.ts";
 import { ROUTE_TYPES, routesOf, writtenOf } from "../../../core/convert/written_routes.ts";
-import { ROUTE } from "../../../core/safety/stages/objects.ts";
+import { ROUTE, RULE } from "../../../core/safety/stages/objects.ts";
 import type { Collections } from "../../../core/snapshot/collection.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { refusalFor } from "../../../sources/grants/remedies.ts";
@@ -29,20 +24,20 @@ import { outlineOfEntry } from "../keys/outlines.ts";
 import { liveRulesFor, spellingsOf } from "../keys/tls_threats.ts";
 import { routedHostKey, workloadsKey } from "../live/index_keys.ts";
 import { isGone, type LiveObject, ownerLabel, summarizeDesired } from "../live/objects.ts";
-import type { ReadyPods } from "../live/ready_pods.ts";
 import { SELECTOR_KEY } from "../live/spec_summary.ts";
 import { USE_WAYPOINT } from "../live/waypoint_binding.ts";
 import { type MoveForm, portNamesIn } from "../plan/move_forms.ts";
 import { type PlanInput, serviceOf } from "../plan/plan.ts";
+import { findBypass } from "./bypassed_machines.ts";
 import type { GrantsOf } from "./confinement.ts";
 import {
   lacksWaypoint,
   moveWarning,
   routeMissesMachines,
   routeMissesShare,
-  unreadPods,
   waitingAt,
 } from "./move_findings.ts";
+import { judgeStandIn, type MovingService, type PodsView } from "./stand_in.ts";
 
 export interface MoveVerdict extends MoveForm {
   /** Set if the service does not work as its file says, so that `status --wait` must fail. */
@@ -53,17 +48,15 @@ export interface MoveVerdict extends MoveForm {
 }
 
 export interface MovesInput extends PlanInput {
-  readonly pods: Pick<ReadyPods, "get"> | undefined;
+  readonly pods: PodsView["pods"];
 }
 
 type CandidatesInput = Pick<PlanInput, "desired" | "objects" | "clusterDomain" | "mayMove">;
 
 /** An entry that may share its host with a Service, and has `toCluster` or such a Service. */
-interface Candidate {
+interface Candidate extends MovingService {
   readonly entry: Resource;
   readonly host: string;
-  /** The `namespace/name` of the Service that has, or would have, the host. */
-  readonly service: string;
   readonly found: LiveObject | undefined;
   readonly share: number | undefined;
 }
@@ -79,7 +72,8 @@ function* candidatesIn(
     const found = objects.get(SERVICE, service);
     if (share === undefined && (found === undefined || service !== entry.name)) continue;
     const host = hosts[0]!;
-    if (mayMove?.(aboutEntry(entry), host) !== false) yield { entry, host, service, found, share };
+    if (mayMove?.(aboutEntry(entry), host) === false) continue;
+    yield { entry, host, service, found, ports: outlineOfEntry(entry).ports, share };
   }
 }
 
@@ -91,14 +85,20 @@ export function servicesToFollow(input: CandidatesInput): Set<string> {
   return new Set(followed.map(({ service }) => service));
 }
 
-/** Any namespace may have a route to a moving service. Without `namespaces`, one watch has all. */
-export function scopesOfForeignRoutes(
+/**
+ * Any namespace may have a route to a moving service, and its own may have a rule for it. Without
+ * `namespaces`, one watch has all routes.
+ */
+export function scopesOfForeignRules(
   desired: Collections,
   namespaces: readonly string[] = [],
 ): Scope[] {
-  const routes = namespaces.length > 0 ? desired.get(ROUTE) ?? [] : [];
-  const isMoving = Iterator.from(routes).some(({ name }) => movedServiceOf(name) !== undefined);
-  return isMoving ? namespaces.map((namespace) => ({ kind: ROUTE, namespace })) : [];
+  const moving = Iterator.from(desired.get(ROUTE) ?? []).filter(({ name }) => movedServiceOf(name));
+  const own = [...new Set(moving.map(({ name }) => namespaceOf(name)))];
+  return [
+    ...own.map((namespace) => ({ kind: RULE, namespace })),
+    ...own.length > 0 ? namespaces.map((namespace) => ({ kind: ROUTE, namespace })) : [],
+  ];
 }
 
 export function judgeMoves(input: MovesInput): MoveVerdict[] {
@@ -110,11 +110,9 @@ export function judgeMoves(input: MovesInput): MoveVerdict[] {
 }
 
 /** The key may have been removed because the pods never became ready. */
-function judgeWithoutKey(
-  { entry, host, service, found }: Candidate,
-  input: MovesInput,
-): MoveVerdict {
-  const isEmpty = input.pods?.get(service)?.hasReadyPod === false;
+function judgeWithoutKey(candidate: Candidate, input: MovesInput): MoveVerdict {
+  const { entry, host, found } = candidate;
+  const isEmpty = judgeStandIn(candidate, WHOLE_SHARE, input).isOnMachines;
   const portNames = isEmpty && servesAlone(entry, input)
     ? serviceNamesFor(entry, found!)
     : undefined;
@@ -129,9 +127,8 @@ function judgeMove(
   const { entry, host, service, found } = candidate;
   const about = aboutEntry(entry);
   const live = ownObject(SERVICE_ENTRY, entry.name, input);
-  const pods = input.pods?.get(service);
-  const isEmpty = found !== undefined && pods?.hasReadyPod === false;
-  const [other] = foreignRoutesTo(candidate, input);
+  const routes = foreignRoutesTo(candidate, input);
+  const [other] = routes;
   const foreign = other ? `${other.name} ${whose(other)}` : undividedRoute(candidate, input);
 
   // 1. A share that cannot work waits. It holds back nothing else, so the service stays current.
@@ -140,21 +137,23 @@ function judgeMove(
   const isPartial = wanted > 0 && wanted < WHOLE_SHARE;
   const obstacle = fault ?? (foreign && isPartial ? routeMissesShare(foreign, host) : undefined);
   const served = clusterShareOf(live?.annotations ?? {}) ??
-    (found === undefined || isEmpty ? 0 : WHOLE_SHARE);
+    (!found || judgeStandIn(candidate, WHOLE_SHARE, input).isOnMachines ? 0 : WHOLE_SHARE);
   const share = obstacle !== undefined && wanted > 0 ? served : wanted;
 
-  // 2. The machines join the Service. If they cannot, at least the owner's routes avoid it.
-  const isOnMachines = found !== undefined && (share === 0 || isEmpty);
-  const portNames = isOnMachines ? serviceNamesFor(entry, found) : undefined;
-  const isApart = isOnMachines && portNames === undefined;
-  const routedShare = isApart ? 0 : share;
+  // 2. The owner's routes lead to the machines. For other routes, they join the Service.
+  const { isOnMachines, notice } = judgeStandIn(candidate, share, input);
+  const mustJoin = isOnMachines && found !== undefined;
+  const portNames = mustJoin ? serviceNamesFor(entry, found) : undefined;
+  const routedShare = isOnMachines ? 0 : share;
 
   // 3. Report it.
-  const advice = obstacle ??
-    (isApart && foreign ? routeMissesMachines(foreign, service) : undefined);
+  const apart = mustJoin && !portNames && foreign
+    ? routeMissesMachines(foreign, service)
+    : undefined;
+  const advice = obstacle ?? apart ??
+    (portNames && findBypass({ entry, host, share }, routes, input));
   const cause: BlockCause | undefined = advice &&
     (share === wanted ? { ...advice, code: "conflict" } : waitingAt(share, advice));
-  const notice = noticeOf(candidate, share, input);
   const { labels } = summarizeDesired(entry);
   // Once the Service exists, istiod reports the waypoint on that.
   const waypoint = (found ?? live)?.waypoint;
@@ -172,21 +171,6 @@ function judgeMove(
       : undefined,
     warning: notice && moveWarning(about, notice),
   };
-}
-
-export function noticeOf(
-  { service, found }: Pick<Candidate, "service" | "found">,
-  share: number,
-  { pods, isWatched }: Pick<MovesInput, "pods" | "isWatched">,
-): MoveAdvice | undefined {
-  if (!isWatched({ kind: SERVICE, namespace: namespaceOf(service) })) {
-    return unreadPods(service, "Services cannot be read there");
-  }
-  if (share === 0) return undefined;
-  if (found === undefined) return missingService({ service, share });
-  const { hasReadyPod, failure } = pods?.get(service) ?? {};
-  if (failure !== undefined) return unreadPods(service, failure);
-  return hasReadyPod === false ? withoutReadyPod({ service, share }) : undefined;
 }
 
 function serviceNamesFor(entry: Resource, found: LiveObject): MoveForm["portNames"] {

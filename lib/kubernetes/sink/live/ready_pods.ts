@@ -1,5 +1,5 @@
 /**
- * Follows whether certain Kubernetes Services have a ready pod. A cluster's EndpointSlices are many
+ * Follows on which ports certain Kubernetes Services have a ready pod. EndpointSlices are many
  * and change often, so each Service gets a watch of its own, and no other slice is read.
  */
 import { isMapping } from "../../../base/util/is_mapping.ts";
@@ -10,8 +10,8 @@ import type { Cluster } from "./cluster.ts";
 import { mappings } from "./spec_summary.ts";
 
 export interface PodState {
-  /** Undefined if the EndpointSlices cannot be read. */
-  readonly hasReadyPod: boolean | undefined;
+  /** The sorted names of the ports with a ready pod. Undefined if the slices cannot be read. */
+  readonly servingPorts: readonly string[] | undefined;
   /** Why they are not being followed. */
   readonly failure?: string;
 }
@@ -30,7 +30,7 @@ const MAX_WATCHES = 250;
 const RETRY_AFTER = 10_000;
 
 const TOO_MANY: PodState = {
-  hasReadyPod: undefined,
+  servingPorts: undefined,
   failure: `one source can have those of only ${MAX_WATCHES} Services watched`,
 };
 
@@ -40,10 +40,20 @@ export function slicesOf(service: string): Scope {
   return { kind: ENDPOINT_SLICE, namespace, labelSelector: `kubernetes.io/service-name=${name}` };
 }
 
-/** Kubernetes counts an endpoint without the condition as ready, and so does Istio. */
-export function hasReadyEndpoint({ endpoints }: ApiObject): boolean {
-  return mappings(endpoints)
-    .some(({ conditions }) => !isMapping(conditions) || conditions.ready !== false);
+/** Returns the names of a slice's ports, if Istio gets an endpoint from it that can serve. */
+export function servingPortsOf({ addressType, endpoints, ports }: ApiObject): string[] {
+  if (addressType === "FQDN" || !mappings(endpoints).some(canServe)) return [];
+  return mappings(ports).filter(({ port }) => port).map(({ name }) => String(name ?? ""));
+}
+
+/**
+ * A missing `ready` or `serving` counts as true. With `publishNotReadyAddresses`, even a crashed or
+ * terminating pod is `ready`.
+ * https://kubernetes.io/docs/concepts/services-networking/endpoint-slices/#conditions
+ */
+function canServe({ conditions }: Readonly<Record<string, unknown>>): boolean {
+  const { ready, serving, terminating } = isMapping(conditions) ? conditions : {};
+  return ready !== false && serving !== false && terminating !== true;
 }
 
 export class ReadyPods implements Disposable {
@@ -88,7 +98,7 @@ export class ReadyPods implements Disposable {
     const watch: Watch = {
       stop: new AbortController(),
       started: Promise.withResolvers(),
-      state: { hasReadyPod: undefined },
+      state: { servingPorts: undefined },
     };
     this.#watches.set(service, watch);
     const signal = AbortSignal.any([this.#cluster.signal, watch.stop.signal]);
@@ -105,35 +115,35 @@ export class ReadyPods implements Disposable {
     while (true) {
       signal.throwIfAborted();
       try {
-        for await (const hasReadyPod of this.#readiness(service, signal)) {
-          this.#set(watch, { hasReadyPod });
+        for await (const servingPorts of this.#readiness(service, signal)) {
+          this.#set(watch, { servingPorts });
         }
       } catch (error) {
         if (!(error instanceof ApiError)) throw error;
         // An overloaded API server must not send traffic back to a Service without pods.
-        const hasReadyPod = error.status === 403 ? undefined : watch.state.hasReadyPod;
-        this.#set(watch, { hasReadyPod, failure: error.message });
+        const servingPorts = error.status === 403 ? undefined : watch.state.servingPorts;
+        this.#set(watch, { servingPorts, failure: error.message });
         await this.#cluster.clock.sleep(RETRY_AFTER, signal);
       }
     }
   }
 
-  async *#readiness(service: string, signal: AbortSignal): AsyncGenerator<boolean> {
+  async *#readiness(service: string, signal: AbortSignal): AsyncGenerator<string[]> {
     const { resources, clock } = this.#cluster;
-    const read = (slice: ApiObject) => [slice.metadata.name, hasReadyEndpoint(slice)] as const;
-    let slices = new Map<string, boolean>();
+    const read = (slice: ApiObject) => [slice.metadata.name, servingPortsOf(slice)] as const;
+    let slices = new Map<string, string[]>();
     for await (const event of resources.follow(slicesOf(service), read, clock, signal)) {
       if (event.type === "listed") slices = new Map(event.objects);
       else if (event.type === "deleted") slices.delete(event.object[0]);
       else slices.set(...event.object);
-      yield slices.values().some(Boolean);
+      yield [...new Set([...slices.values()].flat())].sort();
     }
   }
 
   #set(watch: Watch, state: PodState): void {
-    const { hasReadyPod, failure } = watch.state;
+    const isSame = JSON.stringify(state) === JSON.stringify(watch.state);
     watch.state = state;
     watch.started.resolve();
-    if (state.hasReadyPod !== hasReadyPod || state.failure !== failure) this.#onChange();
+    if (!isSame) this.#onChange();
   }
 }

@@ -52,6 +52,8 @@ export interface SpecSummary extends ClusterService {
   readonly rule?: RuleSummary;
   /** The hosts, in lower case, of a DestinationRule, or of a VirtualService for the mesh's callers. */
   readonly ruledHosts?: readonly string[];
+  /** Set if a VirtualService applies at a gateway. */
+  readonly isForGateways?: true;
   /** The hosts, in lower case, to which a VirtualService sends traffic, also at gateways. */
   readonly routedHosts?: readonly string[];
   /** The hosts to whose subsets a VirtualService routes, in lower case. */
@@ -98,7 +100,13 @@ export function summarizeSpec(kind: string, spec: Spec = {}): SpecSummary {
   }
   if (kind === "VirtualService") {
     const ruledHosts = isForMesh(spec) ? hostsOfRuleSpec(spec).map(intern) : NO_HOSTS;
-    return { ...plain, ruledHosts, ...summarizeRoute(spec) };
+    const isForGateways = list(spec.gateways).some((one) => one !== "mesh");
+    return {
+      ...plain,
+      ruledHosts,
+      ...(isForGateways && { isForGateways }),
+      ...summarizeRoute(spec),
+    };
   }
   if (kind !== "DestinationRule") return plain;
   return { ...plain, ruledHosts: hostsOfRuleSpec(spec).map(intern), rule: summarizeRule(spec) };

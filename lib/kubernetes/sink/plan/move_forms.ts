@@ -15,7 +15,6 @@ import { encodeResource } from "../../../base/wire/encode_resource.ts";
 import type { VirtualService } from "../../../base/wire/istio.ts";
 import { virtualServiceCodec } from "../../../base/wire/messages.ts";
 import { moveTargets } from "../../../core/convert/cluster_move.ts";
-import type { Route } from "../../../core/convert/written_routes.ts";
 import { ROUTE } from "../../../core/safety/stages/objects.ts";
 import type { Collection, Collections } from "../../../core/snapshot/collection.ts";
 import { decodeObject } from "../../../core/snapshot/decode_object.ts";
@@ -115,17 +114,8 @@ function withShares(routes: Collection, forms: readonly MoveForm[], domain: stri
     const full = (host: string): string => fullHost(host, namespaceOf(resource.name), domain);
     const own = summarizeDesired(resource).routedHosts?.map((host) => shares.get(full(host)));
     if (!own?.some((share) => share !== undefined)) return [];
-    // The wanted share is above 0, so a divided route ends with the pods, which have a weight.
-    const divided = <One extends Route>(route: One): One => {
-      const pods = route.route.at(-1);
-      const host = pods?.destination?.host ?? "";
-      const share = shares.get(full(host));
-      const isDivided = pods?.weight &&
-        route.route.slice(0, -1).every((one) => one.destination?.host === machinesHost(host));
-      return isDivided && share !== undefined
-        ? { ...route, route: moveTargets(pods, share) }
-        : route;
-    };
+    const divided = <One extends DividedRoute>(route: One): One =>
+      withShare(route, (host) => shares.get(full(host)));
     return lastEdit(resource, own, () =>
       editRoute(resource, resource.name, (spec) => ({
         ...spec,
@@ -134,6 +124,32 @@ function withShares(routes: Collection, forms: readonly MoveForm[], domain: stri
       })));
   });
   return routes.patch(edited, []);
+}
+
+export interface DividedRoute {
+  readonly route?: readonly {
+    readonly destination?: { readonly host?: string };
+    readonly weight?: number;
+  }[];
+}
+
+/**
+ * Gives the pods another share of a route that a site has divided, which ends with them. At 0 they
+ * stay in it without a weight, so that their share can be restored while the site is away.
+ */
+export function withShare<One extends DividedRoute>(
+  route: One,
+  shareOf: (host: string) => number | undefined,
+): One {
+  const { weight = 0, ...pods } = route.route?.at(-1) ?? {};
+  const host = pods.destination?.host ?? "";
+  const share = shareOf(host);
+  if (share === undefined || share === weight) return route;
+  const others = route.route!.slice(0, -1);
+  const isDivided = (weight > 0 || others.length > 0) &&
+    others.every((one) => one.destination?.host === machinesHost(host));
+  if (!isDivided) return route;
+  return { ...route, route: [...moveTargets(pods, share), ...share === 0 ? [pods] : []] };
 }
 
 function withOldNames(routes: Collection, forms: readonly MoveForm[]): Collection {

@@ -17,7 +17,7 @@ import {
   judgeMoves,
   type MovesInput,
   type MoveVerdict,
-  scopesOfForeignRoutes,
+  scopesOfForeignRules,
   servicesToFollow,
 } from "../judge/moves.ts";
 import { withMoveForms } from "./move_forms.ts";
@@ -127,12 +127,12 @@ export class Planner {
     const { cluster: { objects, namespaces }, owner, rivals } = this.#options;
     const names = entriesToShape(desired, objects, owner);
     const sites = this.#sitePlannerFor(desired);
-    const routes = scopesOfForeignRoutes(desired, namespaces);
+    const foreign = scopesOfForeignRules(desired, namespaces);
     if (sites === undefined) {
-      return [...routes, ...scopesToShape(names), ...rivals?.ruleScopes(desired, objects) ?? []];
+      return [...foreign, ...scopesToShape(names), ...rivals?.ruleScopes(desired, objects) ?? []];
     }
     const shared = sites.entriesToShare(desired, objects);
-    return [...routes, ...scopesToShape([...names, ...shared], RULE_KINDS)];
+    return [...foreign, ...scopesToShape([...names, ...shared], RULE_KINDS)];
   }
 
   /** Returns the Services whose pods a plan reads. The Services must be watched already. */

@@ -3,23 +3,28 @@
  * or its edit is blocked. This finds the edits of the objects in the cluster that give the pods'
  * share to the machines, or back. They add no endpoint and no host. No I/O.
  */
-import { machinesHost, outsidePortName } from "../../../base/model/cluster_move.ts";
+import { outsidePortName } from "../../../base/model/cluster_move.ts";
 import { fullHost } from "../../../base/model/full_host.ts";
 import { namespaceOf } from "../../../base/model/resource.ts";
 import type { ClusterService } from "../../../base/model/service_clash.ts";
-import { moveTargets } from "../../../core/convert/cluster_move.ts";
 import { ROUTE } from "../../../core/safety/stages/objects.ts";
 import { isGone, type LiveObject, parentOf, selectsGenerated } from "../live/objects.ts";
 import type { ObjectIndex } from "../live/object_index.ts";
-import { MACHINE_WEIGHT, machineWeightFactor, portNamesIn } from "./move_forms.ts";
+import {
+  type DividedRoute,
+  MACHINE_WEIGHT,
+  machineWeightFactor,
+  portNamesIn,
+  withShare,
+} from "./move_forms.ts";
 
-/** An entry that has `toCluster` in the cluster, and whose Service exists. */
+/** An entry that has `toCluster` in the cluster. */
 export interface ServedMove {
   readonly entry: LiveObject;
   readonly host: string;
   readonly share: number;
-  readonly found: ClusterService;
-  /** Whether the share is 0, or no pod is ready. */
+  readonly found: ClusterService | undefined;
+  /** The result of `judgeStandIn`. */
   readonly isOnMachines: boolean;
 }
 
@@ -38,13 +43,6 @@ interface EntrySpec {
   readonly endpoints?: readonly Endpoint[];
 }
 
-interface Route {
-  readonly route?: readonly {
-    readonly destination?: { readonly host?: string };
-    readonly weight?: number;
-  }[];
-}
-
 /** Returns the edits in the order in which to make them. */
 export function editsOfServedMove(
   move: ServedMove,
@@ -56,13 +54,14 @@ export function editsOfServedMove(
   const spec: EntrySpec = JSON.parse(entry.spec);
   const numbers = spec.ports?.map(({ number }) => number) ?? [];
   const { hasSelector: _, ...asInline } = entry;
-  const serviceNames = portNamesIn(found, selectsGenerated(entry) ? asInline : entry, numbers);
+  const serviceNames = found &&
+    portNamesIn(found, selectsGenerated(entry) ? asInline : entry, numbers);
   const workloads = owned.filter((live) => parentOf(live) === entry.name);
   const isApart = isOnMachines && serviceNames === undefined;
   return [
     ...isApart ? [] : portEdits(move, spec, workloads, serviceNames),
     ...owned.filter(({ kind }) => kind === ROUTE)
-      .flatMap((live) => routeEdit(live, move, isApart, clusterDomain) ?? []),
+      .flatMap((live) => routeEdit(live, move, clusterDomain) ?? []),
   ];
 }
 
@@ -115,28 +114,16 @@ function portEdits(
   return isOnMachines ? [...ofWorkloads, ofEntry] : [ofEntry, ...ofWorkloads];
 }
 
-/**
- * If Istio cannot add the machines to the Service, the owner's routes avoid it. The pods stay in
- * them with an explicit weight of 0, which no other write has, and which marks the way back.
- */
 function routeEdit(
   live: LiveObject,
-  { host, share }: ServedMove,
-  isApart: boolean,
+  { host, share, isOnMachines }: ServedMove,
   clusterDomain: string,
 ): SpecEdit | undefined {
-  const divided = (one: Route): Route => {
-    const pods = one.route?.at(-1);
-    const written = pods?.destination?.host ?? "";
-    const isDivided = fullHost(written, namespaceOf(live.name), clusterDomain) === host &&
-      one.route!.slice(0, -1).every((to) => to.destination?.host === machinesHost(written));
-    if (!isDivided) return one;
-    if (isApart && pods!.weight) {
-      return { ...one, route: [...moveTargets(pods!, 0), { ...pods, weight: 0 }] };
-    }
-    return !isApart && pods!.weight === 0 ? { ...one, route: moveTargets(pods!, share) } : one;
-  };
-  const before: { http?: Route[]; tcp?: Route[] } = JSON.parse(live.spec);
+  const routedShare = isOnMachines ? 0 : share;
+  const shareOf = (written: string): number | undefined =>
+    fullHost(written, namespaceOf(live.name), clusterDomain) === host ? routedShare : undefined;
+  const divided = (route: DividedRoute): DividedRoute => withShare(route, shareOf);
+  const before: { http?: DividedRoute[]; tcp?: DividedRoute[] } = JSON.parse(live.spec);
   const spec = { ...before, http: before.http?.map(divided), tcp: before.tcp?.map(divided) };
   return JSON.stringify(spec) === live.spec ? undefined : { live, spec };
 }

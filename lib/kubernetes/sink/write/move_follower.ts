@@ -3,15 +3,17 @@ import type { Logger } from "../../../base/log/log.ts";
 import { keyOf } from "../../../base/model/blocks.ts";
 import { clusterShareOf } from "../../../base/model/cluster_move.ts";
 import { namespaceOf } from "../../../base/model/resource.ts";
+import { hasPodsFor } from "../../../base/model/service_clash.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { ApiError } from "../../api/errors.ts";
 import { SERVICE } from "../../api/resources.ts";
 import type { ObjectProblem, SinkProblem } from "../findings.ts";
 import { moveWarning } from "../judge/move_findings.ts";
-import { noticeOf } from "../judge/moves.ts";
+import { judgeStandIn, type MovingService } from "../judge/stand_in.ts";
+import { outlineOfLiveEntry } from "../keys/outlines.ts";
 import type { Cluster } from "../live/cluster.ts";
 import { isGone, type LiveObject, ownerLabel, parentOf } from "../live/objects.ts";
-import { hasReadyEndpoint, ReadyPods, slicesOf } from "../live/ready_pods.ts";
+import { ReadyPods, servingPortsOf, slicesOf } from "../live/ready_pods.ts";
 import { type PlanInput, serviceOf } from "../plan/plan.ts";
 import { editsOfServedMove } from "../plan/served_moves.ts";
 import type { Writer } from "./writer.ts";
@@ -73,16 +75,16 @@ export class MoveFollower implements Disposable {
     for (const candidate of candidates) {
       const { entry, service, share } = candidate;
       const found = cluster.objects.get(SERVICE, service);
-      const notice = noticeOf({ service, found }, share, view);
+      const moving = { service, found, ports: outlineOfLiveEntry(entry).ports };
+      const { isOnMachines, notice } = judgeStandIn(moving, share, view);
       if (notice !== undefined) warnings.push(moveWarning(entry, notice));
-      const hasReadyPod = this.#pods.get(service)?.hasReadyPod;
-      if (found === undefined || (share > 0 && hasReadyPod === undefined)) continue;
-      const move = { ...candidate, found, isOnMachines: share === 0 || !hasReadyPod };
+      if (isOnMachines === undefined) continue;
+      const move = { ...candidate, found, isOnMachines };
       const edits = editsOfServedMove(move, cluster.objects, input.clusterDomain)
         .filter(({ live }) => parentOf(live) !== undefined || input.isUnattended(keyOf(live)));
       if (edits.length === 0) continue;
       needsRecheck = true;
-      if (share > 0 && await this.#readPods(service, signal) !== hasReadyPod) continue;
+      if (share > 0 && !await this.#isCurrent(moving, isOnMachines, signal)) continue;
       const writer = await input.writer();
       if (writer === undefined) continue;
       for (const { live, spec } of edits) {
@@ -111,13 +113,17 @@ export class MoveFollower implements Disposable {
   }
 
   /** Every replica follows an absent site, and one whose watch lags must not undo another's edit. */
-  async #readPods(service: string, signal: AbortSignal): Promise<boolean | undefined> {
+  async #isCurrent(
+    { service, found = {}, ports }: MovingService,
+    isOnMachines: boolean,
+    signal: AbortSignal,
+  ): Promise<boolean> {
     const { resources } = this.#cluster;
     try {
-      const { objects } = await resources.list(slicesOf(service), {}, hasReadyEndpoint, signal);
-      return objects.includes(true);
+      const { objects } = await resources.list(slicesOf(service), {}, servingPortsOf, signal);
+      return hasPodsFor(ports, found, objects.flat()) !== isOnMachines;
     } catch (error) {
-      if (error instanceof ApiError) return undefined;
+      if (error instanceof ApiError) return false;
       throw error;
     }
   }

@@ -40,7 +40,7 @@ for (const mode of ["separate", "merge"]) {
       assertEquals([await move.served(), move.notices], [["Outside-80", share], ""]);
       await move.setPod(true, "other");
       await move.setPod(false);
-      assertEquals([await move.served(), blocksOf(move.site)], [["web", share], {}]);
+      assertEquals([await move.served(), blocksOf(move.site)], [["web", 0], {}]);
       assertMatch(move.notices, new RegExp(`machines take the pods' ${share}% now`));
       await move.setPod(true);
       assertEquals([await move.served(), move.notices], [["Outside-80", share], ""]);
@@ -87,10 +87,12 @@ for (const mode of ["separate", "merge"]) {
     await move.save(file(20));
     assertEquals(await move.served(), ["Outside-80", 100]);
     await move.setPod(false);
-    assertEquals(await move.served(), ["web", 100]);
+    assertEquals(await move.served(), ["web", 0]);
     await remove();
     await move.time.sleep(EDIT_TIME);
-    assertEquals([await move.served(), move.block], [["web", 20], ""]);
+    assertEquals([await move.served(), move.block], [["web", 0], ""]);
+    await move.setPod(true);
+    assertEquals(await move.served(), ["Outside-80", 20]);
   });
 }
 
@@ -109,6 +111,95 @@ Deno.test("moves: a partial share also waits for the site's own route in another
   const { http } = file(50).find(({ kind }) => kind === "VirtualService").spec;
   await move.save([...file(50), { ...GATEWAY_ROUTE, spec: { ...GATEWAY_ROUTE.spec, http } }]);
   assertEquals([await move.served(), move.block], [["Outside-80", 50], ""]);
+});
+
+const UNUSABLE = {
+  "no port": { ports: null },
+  "only another port": { ports: [{ name: "metrics", port: 9090 }] },
+  "a published pod that has crashed": {
+    endpoints: [{ conditions: { ready: true, serving: false } }],
+  },
+  "a published pod that ends": { endpoints: [{ conditions: { ready: true, terminating: true } }] },
+  "DNS names": { addressType: "FQDN" },
+};
+
+Deno.test("moves: a pod counts only if its slice has the port, and it can serve", async () => {
+  await using move = new Move();
+  await move.addService();
+  await move.save(file(50));
+  for (const [name, slice] of Object.entries(UNUSABLE)) {
+    await move.setPod(true);
+    assertEquals(await move.served(), ["Outside-80", 50], name);
+    await move.setPod(true, "a", slice);
+    assertEquals(await move.served(), ["web", 0], name);
+  }
+});
+
+Deno.test("moves: the route leads to the machines while there is no Service", async () => {
+  await using move = new Move();
+  await move.save(file(50));
+  assertEquals(await move.served(), ["Outside-80", 0]);
+  await move.setPod(true);
+  await move.addService();
+  assertEquals(await move.served(), ["Outside-80", 50]);
+});
+
+function appRule(spec: object) {
+  return { kind: "DestinationRule", name: "shop/a", spec: { host: "a", ...spec } };
+}
+
+Deno.test("moves: at 0, the application can have a DestinationRule of its own name", async () => {
+  await using move = new Move();
+  const keys = "ports: [80/HTTP]\nendpoints: [10.0.0.1]\n" +
+    "trafficPolicy: { connectionPool: { tcp: { maxConnections: 5 } } }";
+  await move.save(file(undefined, keys));
+  await move.save(file(0, keys));
+  const rules = (await move.receiver.objects()).filter(({ kind }) => kind === "DestinationRule");
+  assertEquals(rules.map(({ name }) => name).sort(), ["shop/a-host-1", "shop/a-pinnace-machines"]);
+  await move.addService();
+  await create(move, appRule({ trafficPolicy: { tls: { mode: "ISTIO_MUTUAL" } } }));
+  for (const share of [50, 0]) await move.save(file(share, keys));
+  assertEquals(blocksOf(move.site), {});
+});
+
+const OUTLIERS = { outlierDetection: { consecutive5xxErrors: 5 } };
+
+Deno.test("moves: at 0, a policy that takes a gateway's calls from the machines is reported", async () => {
+  await using move = new Move();
+  await move.addService();
+  await create(move, GATEWAY_ROUTE);
+  await move.save(file(0));
+  for (
+    const [trafficPolicy, expected] of [
+      [OUTLIERS, /shop\/front .* can reach the pods, .* shop\/a has `outlierDetection`/],
+      [{ loadBalancer: { simple: "RANDOM" } }, /can reach the pods, .*RANDOM/],
+      [{ tls: { mode: "ISTIO_MUTUAL" } }, /fails at the machines, .* `tls`/],
+      [{ ...OUTLIERS, loadBalancer: { localityLbSetting: { enabled: false } } }, /^$/],
+      [{ loadBalancer: { simple: "ROUND_ROBIN" } }, /^$/],
+    ]
+  ) {
+    const remove = await create(move, appRule({ trafficPolicy }));
+    await move.time.sleep(AT_ONCE);
+    assertMatch(move.block, expected);
+    await remove();
+  }
+});
+
+Deno.test("moves: at 0, a gateway's subset without a machine is reported", async () => {
+  await using move = new Move();
+  await move.addService();
+  const http = [{ route: [{ destination: { host: "a", subset: "v1" } }] }];
+  await create(move, appRule({ subsets: [{ name: "v1", labels: { version: "v1" } }] }));
+  await create(move, route("own", { hosts: ["a"], http }));
+  await move.save(file(0));
+  assertEquals(move.block, "");
+  await create(move, route("front", { ...GATEWAY_ROUTE.spec, http }));
+  await move.time.sleep(AT_ONCE);
+  assertMatch(move.block, /shop\/front .* its subset v1 selects no machine/);
+  await move.save(
+    file(0, "ports: [80/HTTP]\nendpoints: [{ address: 10.0.0.1, labels: { version: v1 } }]"),
+  );
+  assertEquals(move.block, "");
 });
 
 const APART = {
@@ -194,7 +285,7 @@ Deno.test("moves: without the right to read EndpointSlices, the share stays and 
   assertMatch(move.notices, /its traffic fails instead of going to the machines.*forbidden/);
   isForbidden = false;
   await move.time.sleep(EDIT_TIME);
-  assertEquals(await move.served(), ["web", 50]);
+  assertEquals(await move.served(), ["web", 0]);
 });
 
 Deno.test("moves: ambient mode needs a waypoint, at first for the entry and then for the Service", async () => {

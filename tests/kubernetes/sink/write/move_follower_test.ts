@@ -83,7 +83,10 @@ for (const [obstacle, cause] of Object.entries(OBSTACLES)) {
       for (const ready of [false, true, false]) {
         await move.setPod(ready);
         assertEquals(await joinedPorts(move), ready ? [] : machines);
-        assertEquals([(await move.served())[1], await reportsStandIn(move)], [50, !ready]);
+        assertEquals(
+          [(await move.served())[1], await reportsStandIn(move)],
+          [ready ? 50 : 0, !ready],
+        );
         assertEquals(await idleWrites(move), 0);
       }
     });
@@ -160,5 +163,5 @@ Deno.test("move follower: a replica that has never seen the site follows its pod
   await later.receiver.start();
   await later.time.sleep(EDIT_TIME);
   await later.setPod(false);
-  assertEquals(await later.served(), ["web", 100]);
+  assertEquals(await later.served(), ["web", 0]);
 });
