@@ -1,14 +1,13 @@
 /** Manages the subscriptions of one stream and schedules their pushes. */
 import type { XdsTypeName } from "../../base/model/xds_type.ts";
-import type { Collection } from "../snapshot/collection.ts";
+import type { Collection, Collections } from "../snapshot/collection.ts";
 import { SERVICE_ENTRY } from "../snapshot/instances.ts";
 import {
+  entriesAheadOfRules,
   entriesToOffer,
   routesToOffer,
   rulesToOffer,
-  withoutEarlyMoves,
 } from "../safety/resolve/peer_entries.ts";
-import { changesBetween, type ResourceChange } from "../safety/resolve/resolve_set.ts";
 import { isPlaceholder } from "./initial_versions.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import { STREAM_LIMITS, type StreamLimits } from "./limits.ts";
@@ -320,7 +319,7 @@ export class Subscriptions {
       rules: rules.served.collection(this.#snapshot)!,
     };
     const held = { entries: sent, rules: this.#rulesAtPeer(rules, wanted.rules) };
-    const movable = withoutEarlyMoves(sent, wanted.entries, this.#delayedRules(this.#snapshot));
+    const movable = this.#entriesAheadOfRules(entries, this.#snapshot);
     const offer = entriesToOffer(held, { ...wanted, entries: movable });
     // A version that is known only from the peer's report has no content to keep.
     const canKeep = offer === wanted.entries ||
@@ -333,16 +332,16 @@ export class Subscriptions {
     if (rules.retarget(offeredRules)) this.#waiting.add(rules);
   }
 
-  /** Returns the changes of traffic rules that must wait for the answer to an earlier push. */
-  #delayedRules(snapshot: Snapshot): ResourceChange[] {
-    const subscriptions = [this.#rules, this.#routes].filter((one) => one !== undefined);
-    return subscriptions.filter((one) => this.#waitsForOthers(one, ENDPOINT_KINDS)).flatMap(
-      (one) => {
-        const kind = shortTypeName(one.type);
-        const sent = one.inFlight ?? one.accepted ?? one.served.empty;
-        const wanted = one.served.collection(snapshot)!;
-        return changesBetween(new Map([[kind, sent]]), new Map([[kind, wanted]]));
-      },
+  /** Returns the entries that may be sent while traffic rules wait for the answer to a push. */
+  #entriesAheadOfRules(entries: Subscription, snapshot: Snapshot): Collection {
+    const delayed = [this.#rules, this.#routes].filter((one) => one !== undefined)
+      .filter((one) => this.#waitsForOthers(one, ENDPOINT_KINDS));
+    if (delayed.length === 0) return entries.served.collection(snapshot)!;
+    const byKind = (collectionOf: (one: Subscription) => Collection): Collections =>
+      new Map([entries, ...delayed].map((one) => [shortTypeName(one.type), collectionOf(one)]));
+    return entriesAheadOfRules(
+      byKind((one) => one.inFlight ?? one.accepted ?? one.served.empty),
+      byKind((one) => one.served.collection(snapshot)!),
     );
   }
 

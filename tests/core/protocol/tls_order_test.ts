@@ -7,6 +7,7 @@ import { encodeResource } from "../../../lib/base/wire/encode_resource.ts";
 import { specCodec } from "../../../lib/base/wire/istio.ts";
 import { readIstioJson } from "../../../lib/base/wire/istio_json.ts";
 import { requestResourcesCodec } from "../../../lib/base/wire/messages.ts";
+import { renderResource } from "../../../lib/core/convert/render.ts";
 import { handleMcpRequest } from "../../../lib/core/protocol/mcp/source.ts";
 import { collectionResolver } from "../../../lib/core/protocol/resolve.ts";
 import { Subscriptions } from "../../../lib/core/protocol/subscriptions.ts";
@@ -17,6 +18,8 @@ import {
 } from "../../../lib/core/protocol/verdicts.ts";
 import { referencesOfResource } from "../../../lib/core/safety/references.ts";
 import { Collection } from "../../../lib/core/snapshot/collection.ts";
+import { loadKeys } from "../config/services/load_service.ts";
+import { objectsOf } from "../safety/stages/releases.ts";
 import { snapshotOf } from "./fixtures.ts";
 
 const ENTRY = "ServiceEntry";
@@ -75,6 +78,8 @@ class Peer {
     { partial: false },
   );
   readonly #nonces = new Map<string, string>();
+  /** The names and specs of the last push of entries. */
+  entries = "";
 
   constructor(kinds: readonly Kind[], givesVerdicts = false) {
     if (givesVerdicts) {
@@ -102,8 +107,14 @@ class Peer {
 
   /** Returns the pushes that follow, each as its kind and names. A `+` announces another. */
   publish(contents: Contents): string[] {
+    return this.publishObjects(KINDS.flatMap((kind) => {
+      return (contents[kind] ?? []).map((name) => ({ kind, resource: resourceOf(kind, name) }));
+    }));
+  }
+
+  publishObjects(objects: readonly { kind: string; resource: Resource }[]): string[] {
     const collections = new Map(KINDS.map((kind) => {
-      const resources = (contents[kind] ?? []).map((name) => resourceOf(kind, name));
+      const resources = objects.filter((one) => one.kind === kind).map((one) => one.resource);
       return [kind, Collection.of(MCP_RESOURCE_TYPE_URL, resources)];
     }));
     this.#subscriptions.retarget({ ...snapshotOf({}), collections });
@@ -129,6 +140,9 @@ class Peer {
       const { type, nonce, content } = push;
       this.#nonces.set(shortTypeName(type), nonce);
       const resources = content.kind === "full" ? [...content.collection] : content.diff.changed;
+      if (shortTypeName(type) === ENTRY) {
+        this.entries = JSON.stringify(resources.map((one) => [one.name, renderResource(one).spec]));
+      }
       const names = resources.map((one) => serviceOf(shortTypeName(type), one));
       yield [shortTypeName(type), ...names, ...nonce.endsWith(MORE_FOLLOWS) ? ["+"] : []].join(" ");
     }
@@ -251,5 +265,30 @@ Deno.test("a host that moves back reaches a receiver together with its rules", (
       ? ["DestinationRule pay +", "ServiceEntry pay web"]
       : ["ServiceEntry pay web +", "VirtualService pay"];
     assertEquals(peer.answer(kind), together);
+  }
+});
+
+Deno.test("an entry keeps what a route needs while its change waits behind another", () => {
+  const service = (keys) => loadKeys(`endpoints: [192.0.2.1]\n${keys}`).loaded.resources;
+  const canary = { endpoints: { 1: "v1", 2: "v2" }, split: { v1: 90, v2: 10 } };
+  const plain = { endpoints: { 1: "v1" } };
+  const edits = {
+    "toCluster goes": [service("toCluster: 0"), service(""), ["default/a-pinnace-machines"]],
+    "a canary and its split go": [objectsOf(canary), objectsOf(plain), ["10.0.0.2"]],
+    "a canary and its split come": [objectsOf(plain), objectsOf(canary), []],
+  };
+  const other = { kind: ROUTE, resource: resourceOf(ROUTE, "web") };
+  for (const [edit, [before, after, kept]] of Object.entries(edits)) {
+    const peer = Peer.synced(KINDS, true);
+    peer.publishObjects(before);
+    for (const kind of KINDS) peer.answer(kind);
+    assertEquals(peer.publishObjects([...before, other]).length, 1, edit);
+    peer.publishObjects([...after, other]);
+    peer.answer(ENTRY);
+    const extras = () => peer.entries.match(/default\/a-pinnace-machines|10\.0\.0\.2/g) ?? [];
+    assertEquals(extras(), kept, edit);
+    const together = peer.answer(ROUTE);
+    assertEquals(together.filter((one) => !one.endsWith("+")), together.slice(-1), edit);
+    assertEquals(extras().length, 1 - kept.length, edit);
   }
 });

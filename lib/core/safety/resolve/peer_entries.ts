@@ -1,9 +1,9 @@
 /**
  * A peer gets entries and rules in separate pushes, and may be slow to answer one, or reject it.
  * This file keeps out of a push the entries that would overtake their TLS rule, the end of a call's
- * TLS while the peer still has the call (`tls_waits.ts`), the move of a host that would meet the rules
- * of its previous service, and the weight for a new primary while the peer still has the old one
- * (`primary_routes.ts`).
+ * TLS while the peer still has the call (`tls_waits.ts`), the changes of entries that would break the
+ * rules which the peer still has, and the weight for a new primary while the peer still has the old
+ * one (`primary_routes.ts`).
  */
 import { type BlockCause, keyOf } from "../../../base/model/blocks.ts";
 import { hostsOfRuleSpec } from "../../../base/model/full_host.ts";
@@ -44,18 +44,16 @@ export function entriesToOffer(held: EntriesAndRules, wanted: EntriesAndRules): 
 }
 
 /**
- * Returns `wanted` without the moves of hosts from one entry of `held` to another, if one of the
- * `unsent` changes of traffic rules is for such a host. The entries keep their newest endpoints.
+ * Returns the entries to offer a peer that was sent `held`, while the changes of the other kinds in
+ * `wanted` cannot be sent yet. Entries wait as they would for blocked rules, and so does the move of
+ * a host that such a rule is for. They keep their newest endpoints.
  */
-export function withoutEarlyMoves(
-  held: Collection,
-  wanted: Collection,
-  unsent: readonly ResourceChange[],
-): Collection {
-  if (unsent.length === 0) return wanted;
-  const from = new Map([[SERVICE_ENTRY, held]]);
-  const to = new Map([[SERVICE_ENTRY, wanted]]);
-  const changes = changesBetween(from, to);
+export function entriesAheadOfRules(held: Collections, wanted: Collections): Collection {
+  const { changes = [], unsent = [] } = Object.groupBy(
+    changesBetween(held, wanted),
+    ({ kind }) => kind === SERVICE_ENTRY ? "changes" : "unsent",
+  );
+  if (changes.length === 0 || unsent.length === 0) return wanted.get(SERVICE_ENTRY)!;
   const served = new Set(
     changes.flatMap(({ delivered }) => delivered ? hostsOfEntry(delivered) : []),
   );
@@ -63,8 +61,8 @@ export function withoutEarlyMoves(
   const takers = changes.filter(({ delivered, desired }) =>
     desired !== undefined && addedHosts(delivered, desired).some((host) => contested.has(host))
   );
-  if (takers.length === 0) return wanted;
-  return resolveSet(from, to, new Set(takers.map(keyOf)), NOT_TAKEN).served.get(SERVICE_ENTRY)!;
+  const waiting = new Set([...unsent, ...takers].map(keyOf));
+  return resolveSet(held, wanted, waiting, NOT_TAKEN).served.get(SERVICE_ENTRY)!;
 }
 
 function hostsOfRuleChange({ kind, delivered, desired }: ResourceChange): string[] {
