@@ -123,7 +123,7 @@ Deno.test("pull link: skips an address without Istio types and retries all addre
   assertEquals(bench.dialled.slice(before).map(({ host }) => host), ["192.0.2.1"]);
 });
 
-Deno.test("pull link: resets the backoff only after a stream has stayed up for 30 s", async () => {
+Deno.test("pull link: resets the backoff only after a stream has stayed up for 5 s", async () => {
   await using bench = new PullBench();
   await bench.start();
   const delays = () => bench.log.map((line) => /for (\d+)/.exec(line)?.[1]).filter(Boolean);
@@ -131,10 +131,10 @@ Deno.test("pull link: resets the backoff only after a stream has stayed up for 3
     bench.stream.respond("n1");
     await bench.flush();
     bench.stream.fail("UNAVAILABLE: gone");
-    await bench.pass(30_000);
+    await bench.pass(1000 * 2 ** i);
   }
   bench.stream.respond("n1");
-  await bench.pass(30_000);
+  await bench.pass(5000);
   bench.stream.fail("UNAVAILABLE: gone");
   await bench.flush();
   assertEquals(delays(), ["1000", "2000", "4000", "1000"]);
