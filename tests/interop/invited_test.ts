@@ -308,7 +308,8 @@ const ON_SINGLE: Cases = {
     await site.publish({ "shop/a": A });
     const { snapshot } = JSON.parse(await succeeds("status", "-o", "json", ...flags));
     await succeeds("snapshots", "pin", snapshot.id, ...flags);
-    await site.manage("revoke", "--remove", "--wait");
+    await site.manage("revoke", "--wait");
+    await site.manage("revoke", "--remove");
     await site.logs(/is revoked/);
     await succeeds("snapshots", "unpin", ...flags);
     await site.isServed({});

@@ -17,6 +17,7 @@ import type { MergeController } from "../../sources/merge/merge_controller.ts";
 import type { Hidden } from "../../sources/merge/union.ts";
 import type { PendingRoutes } from "../../sources/receiver/single/pending_routes.ts";
 import type { UnionConflicts } from "../../sources/receiver/single/union_conflicts.ts";
+import type { UnwrittenChanges } from "../../sources/receiver/single/unwritten_changes.ts";
 import type { Backends } from "./backends.ts";
 
 interface DestinationParts {
@@ -24,11 +25,13 @@ interface DestinationParts {
   readonly merge: MergeController;
   readonly conflicts: UnionConflicts;
   readonly pendingRoutes: PendingRoutes;
+  readonly unwritten: UnwrittenChanges;
   readonly backends: Backends;
 }
 
 /** On a replica, the sources' sets pass no guard and no merge here, because its cluster has both. */
 export class Destination implements SourcePublisher, SourceMerge {
+  readonly #offers = new Map<string, Collections>();
   #connected: DestinationParts | undefined;
 
   /** Call it once, before any other member is used. */
@@ -46,10 +49,19 @@ export class Destination implements SourcePublisher, SourceMerge {
 
   /** A replica withdraws what this process has published as a single receiver. */
   offer(name: string, collections: Collections | undefined, options: OfferOptions): void {
-    const { publisher, pendingRoutes } = this.#parts;
+    const { publisher, pendingRoutes, unwritten } = this.#parts;
     const published = this.#publishesSources ? collections : undefined;
+    const before = this.#offers.get(name);
+    if (published === undefined) this.#offers.delete(name);
+    else this.#offers.set(name, published);
     publisher.offer(name, published, options);
-    pendingRoutes.offered(name, published);
+    pendingRoutes.offered(name, before, published);
+    unwritten.offered(name, before, published);
+  }
+
+  /** See {@link UnwrittenChanges.isRemovalWritten}. */
+  isRemovalWritten(name: string): boolean {
+    return this.#parts.unwritten.isRemovalWritten(name);
   }
 
   pause(): Disposable {

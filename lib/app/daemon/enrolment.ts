@@ -27,7 +27,12 @@ import type { ClientVerdict, PortEnrolment, RefusedClient } from "../../core/net
 import { TUNNEL_PROTOCOL } from "../../core/net/listen/listen_options.ts";
 import { peerChain } from "../../core/net/tls/runtime_handle.ts";
 import { StoreError } from "../../core/store/store.ts";
-import { type Applied, appliedOf } from "../../sites/enrol/applied.ts";
+import {
+  type Applied,
+  appliedOf,
+  type Revocation,
+  unfinishedRemovals,
+} from "../../sites/enrol/applied.ts";
 import { sourcesUnder } from "../../sites/fleet/dns_names.ts";
 import type { SiteContact } from "../../base/model/fleet.ts";
 import type { ReplicaRecords } from "../../kubernetes/replica/records/replica_records.ts";
@@ -45,6 +50,7 @@ export interface EnrolmentOptions {
   readonly log: Logger;
   readonly sources: Pick<Sources, "has" | "forget">;
   readonly contacts: (settings: Settings) => readonly SiteContact[];
+  readonly isRemovalWritten: (source: string) => boolean;
   readonly onRefused: (dial: RefusedDial) => void;
   readonly onRulesChanged: () => void;
   /** Called when the records have been read again, also if the rules are the same. */
@@ -84,6 +90,8 @@ export class Enrolment implements PortEnrolment, AsyncDisposable {
   #applied: Applied = {};
   /** The revocations that a single receiver has last confirmed, as JSON. */
   #confirmed = "{}";
+  /** The time of the revocation of each site whose removal is complete. */
+  readonly #removed = new Map<string, number>();
 
   /** `settings` must have `receive.enrol`. */
   constructor(settings: Settings, options: EnrolmentOptions) {
@@ -338,25 +346,36 @@ export class Enrolment implements PortEnrolment, AsyncDisposable {
   }
 
   async #confirm(store: FileSiteStore): Promise<void> {
-    const text = JSON.stringify(this.#applied);
-    if (text !== this.#confirmed) await store.writeApplied(this.#applied);
+    const unfinished = this.#removals().filter(({ source, at }) =>
+      this.#removed.get(source) !== at
+    );
+    const applied = { ...this.#applied, ...unfinishedRemovals(unfinished) };
+    const text = JSON.stringify(applied);
+    if (text !== this.#confirmed) await store.writeApplied(applied);
     this.#confirmed = text;
   }
 
+  /** Returns the revocations with `--remove`. */
+  #removals(): Revocation[] {
+    return this.records.flatMap((record) => {
+      const { source, revoked } = record;
+      return revoked?.remove && machinesOf(record).length === 0 ? { source, at: revoked.at } : [];
+    });
+  }
+
   async #removeRevoked(): Promise<void> {
-    const { sources } = this.#options;
-    const removed = this.records.filter((record) =>
-      record.revoked?.remove && machinesOf(record).length === 0
-    );
-    const due = removed.filter(({ source }) =>
-      sources.has(source) || sources.has(shortName(source))
-    );
-    for (const { source } of due) {
-      for (const name of sourcesUnder(source, this.#options.contacts(this.#settings))) {
+    const { sources, contacts, isRemovalWritten } = this.#options;
+    for (const { source, at } of this.#removals()) {
+      const names = [source, shortName(source)];
+      const isKnown = names.some((name) => sources.has(name));
+      for (const name of isKnown ? sourcesUnder(source, contacts(this.#settings)) : []) {
         if (!sources.has(name)) continue;
+        this.#removed.delete(source);
         const { ok, message } = await sources.forget(name);
         if (!ok) throw new Error(message);
       }
+      if (this.#removed.get(source) === at) continue;
+      if (names.every(isRemovalWritten)) this.#removed.set(source, at);
     }
   }
 }

@@ -6,6 +6,7 @@ import type { SnapshotStore } from "../../core/store/store.ts";
 import { MergeController } from "../../sources/merge/merge_controller.ts";
 import { PendingRoutes } from "../../sources/receiver/single/pending_routes.ts";
 import { UnionConflicts } from "../../sources/receiver/single/union_conflicts.ts";
+import { UnwrittenChanges } from "../../sources/receiver/single/unwritten_changes.ts";
 import { Backends } from "./backends.ts";
 import type { Delivery } from "./delivery.ts";
 import { Destination } from "./destination.ts";
@@ -72,18 +73,13 @@ export class Intake {
       onEvent: (event) => this.#observe(event),
     });
     const ranges = this.ranges = new MeshRanges(shared.settings, log);
-    const pendingRoutes = new PendingRoutes({
-      clock,
-      signal: shared.stopping,
-      cache,
-      publisher,
-      sources,
-      stages,
-      delivery,
-    });
-    const delayers = [pendingRoutes, stages, istiods, manager];
+    const followed = { clock, signal: shared.stopping, publisher, sources };
+    const pendingRoutes = new PendingRoutes({ ...followed, stages });
+    const { rollout } = delivery.rollouts;
+    const unwritten = new UnwrittenChanges({ ...followed, cache, sinks, rollout });
+    const delayers = [unwritten, pendingRoutes, stages, istiods, manager];
     const conflicts = new UnionConflicts({ merge, publisher, ranges, sources, sinks, delayers });
-    destination.connect({ publisher, merge, conflicts, pendingRoutes, backends });
+    destination.connect({ publisher, merge, conflicts, pendingRoutes, unwritten, backends });
   }
 
   #observe(event: PublisherEvent): void {

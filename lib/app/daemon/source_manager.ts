@@ -263,6 +263,7 @@ export class SourceManager implements AsyncDisposable {
       log: this.#shared.log.logger("enrol"),
       sources: this.sources,
       contacts: ({ receive }) => receive ? this.backend.contacts(receive).contacts : [],
+      isRemovalWritten: (source) => this.#neighbours.destination.isRemovalWritten(source),
       onRefused: (dial) => this.backend.refused?.(dial),
       onRulesChanged: () => {
         if (this.#settings === undefined) return;

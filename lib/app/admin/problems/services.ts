@@ -1,6 +1,11 @@
 /** The problems of single services: failing backends, blocked objects and filters. */
 import { ISTIOD } from "../../../base/model/alerts.ts";
-import { awaitsIstiod, type BlockCause, isFault } from "../../../base/model/blocks.ts";
+import {
+  awaitsIstiod,
+  type BlockCause,
+  CLUSTER_OUTAGE,
+  isFault,
+} from "../../../base/model/blocks.ts";
 import { PRIMARY_ADVICE } from "../../../base/model/check_results.ts";
 import { serviceOf } from "../../../base/model/cluster_move.ts";
 import { formatHostPort } from "../../../base/util/host_port.ts";
@@ -130,9 +135,10 @@ function reasonOf(alike: readonly BlockedItem[]): string {
     `settings. That rule is blocked: ${first.reason}`;
 }
 
-/** This instance's own holds, and its own loss of istiod, have a problem with a better remedy. */
+/** This instance's own holds, and its own loss of istiod or a cluster, have a problem with a better remedy. */
 function ownCauseOf(block: BlockedItem, { alerts, services }: Status): Problem["causedBy"] {
-  const { code, remedy, destination, source } = block;
+  const { code, reason, remedy, destination, source } = block;
+  if (source !== undefined && reason === CLUSTER_OUTAGE.reason) return "sinkBehind";
   if (code === "staged" && services?.isIstiodMissing) {
     return destination === ISTIOD || source !== undefined ? "istiodGone" : undefined;
   }

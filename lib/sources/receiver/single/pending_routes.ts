@@ -4,7 +4,6 @@
  * traffic rules as staged until the real stages are reported. While istiod is disconnected, the
  * file reports every changed object, because proxies still use the old endpoints.
  */
-import type { Consumer } from "../../../core/plugin/consumer.ts";
 import type { Clock } from "../../../base/util/clock.ts";
 import { type BlockedObject, type ObjectName, stagedCause } from "../../../base/model/blocks.ts";
 import type { Resource } from "../../../base/model/resource.ts";
@@ -16,32 +15,26 @@ import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../../core/snapshot/instances.
 import { referencesOfResource } from "../../../core/safety/references.ts";
 import { RULE } from "../../../core/safety/stages/objects.ts";
 import type { Collections } from "../../../core/snapshot/collection.ts";
-import { kubernetesSinks } from "../../../base/model/kubernetes_sinks.ts";
-import { stagePauseOf } from "../../../base/model/settings.ts";
 import type { Publisher } from "../../../core/publish/publisher.ts";
-import type { SnapshotCache } from "../../../core/snapshot/cache.ts";
 import type { Sources } from "../../ingest/sources.ts";
 
-/** Times are in milliseconds. A sink that is down has its own alert, so the wait for it is limited. */
+/** Times are in milliseconds. An istiod that does not answer has its own alert. */
 const POLL_INTERVAL = 20;
 const OUTAGE_POLL_INTERVAL = 500;
-const SINK_TIMEOUT = 30_000;
+const ANSWER_TIMEOUT = 30_000;
 
 const NOT_STARTED = stagedCause("the receiver is preparing the first stage");
 
 export interface PendingRoutesOptions {
   readonly clock: Clock;
   readonly signal: AbortSignal;
-  readonly cache: Pick<SnapshotCache, "current">;
   readonly publisher: Pick<Publisher, "flushed">;
   readonly sources: Pick<Sources, "review">;
   readonly stages: Pick<IstiodStages, "isActive" | "isInOutage" | "hasMissedChange" | "isAnswered">;
-  readonly delivery: { consumers(): readonly Consumer[] };
 }
 
 export class PendingRoutes {
   readonly #options: PendingRoutesOptions;
-  readonly #offers = new Map<string, Collections>();
   readonly #pending = new Map<string, readonly BlockedObject[]>();
 
   constructor(options: PendingRoutesOptions) {
@@ -53,13 +46,13 @@ export class PendingRoutes {
   }
 
   /** Call it each time that a source's objects are handed to the publisher. */
-  offered(source: string, collections: Collections | undefined): void {
-    const before = this.#offers.get(source);
-    if (collections === undefined) this.#offers.delete(source);
-    else this.#offers.set(source, collections);
-    if (collections === undefined) return;
+  offered(
+    source: string,
+    before: Collections | undefined,
+    collections: Collections | undefined,
+  ): void {
     const { stages } = this.#options;
-    if (!stages.isActive && this.#stagingSinks().length === 0) return;
+    if (collections === undefined || !stages.isActive) return;
     // Without an earlier service, no request can fail, so only TLS has stages.
     const hadObjects = before?.values().some(({ size }) => size > 0) === true;
     const isInOutage = hadObjects && stages.isInOutage;
@@ -72,35 +65,22 @@ export class PendingRoutes {
     void this.#release(source, blocks, isInOutage);
   }
 
-  /** Returns the names of the sinks that have stages of their own. */
-  #stagingSinks(): string[] {
-    const settings = this.#options.cache.current?.snapshot.settings;
-    if (settings === undefined || stagePauseOf(settings.push) === 0) return [];
-    return kubernetesSinks(settings).map(({ name }) => name);
-  }
-
   async #release(
     source: string,
     blocks: readonly BlockedObject[],
     awaitsIstiod: boolean,
   ): Promise<void> {
-    const { clock, signal, publisher, sources, stages, delivery } = this.#options;
+    const { clock, signal, publisher, sources, stages } = this.#options;
     const isNewest = (): boolean => this.#pending.get(source) === blocks;
     const waitWhile = async (isWaiting: () => boolean, interval: number): Promise<void> => {
       while (isNewest() && isWaiting() && !signal.aborted) await clock.sleep(interval, signal);
     };
     await publisher.flushed();
     await waitWhile(() => awaitsIstiod && stages.hasMissedChange, OUTAGE_POLL_INTERVAL);
-
-    const staging = this.#stagingSinks();
-    const awaited = delivery.consumers().filter(({ sink }) =>
-      staging.some((name) => name === sink)
-    );
-    const haveReported = (): boolean =>
-      (!awaitsIstiod || stages.isAnswered) &&
-      awaited.every((sink) => (sink.member?.()?.answered ?? 0) >= (sink.desired?.step ?? 0));
-    const deadline = clock.now() + SINK_TIMEOUT;
-    await waitWhile(() => !haveReported() && clock.now() < deadline, POLL_INTERVAL);
+    const deadline = clock.now() + ANSWER_TIMEOUT;
+    const awaitsAnswer = (): boolean =>
+      awaitsIstiod && !stages.isAnswered && clock.now() < deadline;
+    await waitWhile(awaitsAnswer, POLL_INTERVAL);
     if (!isNewest()) return;
     this.#pending.delete(source);
     sources.review([source]);

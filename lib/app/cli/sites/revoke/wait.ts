@@ -14,7 +14,28 @@ export function notConfirmed(reasons: readonly string[]): SetupError {
   return new SetupError("the revocation is recorded, but THE SITE MAY STILL BE CONNECTED", reasons);
 }
 
-export async function waitForReceivers(
+/** A stage of a revocation, as the output names it. */
+export interface Goal {
+  readonly waiting: string;
+  readonly reached: string;
+  readonly missed: (reasons: readonly string[]) => SetupError;
+}
+
+export const DISCONNECTED: Goal = {
+  waiting: "Waiting until every receiver has closed its connections.",
+  reached: "No receiver holds its connections.",
+  missed: notConfirmed,
+};
+
+export const REMOVED: Goal = {
+  waiting: "Waiting until the receiver has deleted its objects.",
+  reached: "Its objects are deleted.",
+  missed: (reasons) =>
+    new SetupError("the site is cut off, but ITS SERVICES MAY STILL GET TRAFFIC", reasons),
+};
+
+export async function waitFor(
+  goal: Goal,
   pending: Pending,
   timeout: number,
   { out, err }: Screens,
@@ -25,12 +46,12 @@ export async function waitForReceivers(
     const elapsed = monotonicClock.now() - start;
     const reasons = await pending(elapsed);
     if (reasons.length === 0) break;
-    if (elapsed >= timeout) throw notConfirmed(reasons);
+    if (elapsed >= timeout) throw goal.missed(reasons);
     if (elapsed >= NOTE_AFTER && !isNoted) {
-      await err.write("Waiting until every receiver has closed its connections.\n");
+      await err.write(`${goal.waiting}\n`);
       isNoted = true;
     }
     await monotonicClock.sleep(POLL_INTERVAL, new AbortController().signal);
   }
-  await out.write("No receiver holds its connections.\n");
+  await out.write(`${goal.reached}\n`);
 }
