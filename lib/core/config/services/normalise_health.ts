@@ -123,7 +123,7 @@ export function normaliseHealth(
     : checkHealthKeys(input, AT, environment, defaults, originatedPortsOf(service).length > 0);
   if (problems.some(({ severity }) => severity === "error")) return { problems };
   const own = toHealthSettings(input ?? {});
-  const settings = combine(own, defaultsFor(service, defaults ?? {}));
+  const settings = combine(own, defaults ?? {});
   const kind = kindOf(settings);
   if (kind === undefined) {
     if (input === undefined) return UNCHECKED;
@@ -157,6 +157,8 @@ export function normaliseHealth(
     const reason = "it would go to MySQL's own port";
     return { problems: [input === undefined ? notInherited(input, kind, reason) : locksOut(kind)] };
   }
+  const leaks = own.headers === undefined ? checkInheritedSecrets(input, healthCheck, service) : [];
+  if (leaks.length > 0) return { problems: leaks };
   problems.push(
     ...checkPort(input, kind, port),
     ...(input?.primary ? checkPrimaryPort(healthCheck, service, AT) : []),
@@ -172,15 +174,23 @@ function kindOf(settings: HealthCheckSettings): Kind | undefined {
 }
 
 /** A check of the service's host, or of an endpoint with a public name, may go to a provider. */
-function defaultsFor(service: Service, defaults: HealthCheckSettings): HealthCheckSettings {
-  const names = service.endpoints.map(({ address }) => address.replace(/\.$/, ""));
+function checkInheritedSecrets(
+  input: HealthCheckInput | undefined,
+  { headers = {} }: HealthCheck,
+  { endpoints, hosts, workloadSelector }: Service,
+): Problem[] {
+  const secrets = Object.entries(headers)
+    .filter(([name, value]) => looksSecret(name) || hasReference(value)).map(([name]) => name);
   const isPublic = (name: string): boolean => isServerName(name) && !PRIVATE_NAME.test(name);
-  const isOwn = service.workloadSelector !== undefined ||
-    (names.length > 0 && !names.some(isPublic));
-  if (isOwn || defaults.headers === undefined) return defaults;
-  const harmless = Object.entries(defaults.headers)
-    .filter(([name, value]) => !looksSecret(name) && !hasReference(value));
-  return { ...defaults, headers: Object.fromEntries(harmless) };
+  const stranger = endpoints.length === 0
+    ? hosts[0]
+    : endpoints.map(({ address }) => address.replace(/\.$/, "")).find(isPublic);
+  if (secrets.length === 0 || stranger === undefined || workloadSelector !== undefined) return [];
+  const message = `the check would send the secret header ${listFirst(secrets, 3)} of ` +
+    `\`defaults.healthCheck\` to ${stranger}, which may not be yours`;
+  const hint = "to send it, repeat `headers` in the service's `healthCheck`; " +
+    "to send none, write `healthCheck: { headers: {} }` on the service";
+  return [problem("config/security", input === undefined ? ["name"] : AT, message, hint)];
 }
 
 /** A check of another kind inherits only the timing: the default's other keys may not suit it. */

@@ -227,21 +227,30 @@ Deno.test("healthCheck: `primary` inherits nothing, and is no default", () => {
   assertStringIncludes(asDefault.text, "error: `primary` cannot be a default");
 });
 
-Deno.test("healthCheck: a provider's service inherits no secret header", () => {
+Deno.test("healthCheck: a secret header in the defaults is sent, or the file is refused", () => {
   const secret = { Authorization: "Bearer ${PATH}", "X-Probe": "${PATH}" };
   const all = { Accept: "text/plain", ...secret };
-  const headersOf = (keys: string): unknown =>
-    withDefault(`{ http: /, headers: ${JSON.stringify(all)} }`, keys).check.headers;
+  const load = (keys: string, headers: object = all) =>
+    withDefault(`{ http: /, headers: ${JSON.stringify(headers)} }`, keys);
+  const headersOf = (keys: string): unknown => load(keys).check.headers;
   const provider = "hosts: [api.pay.example], ports: [443/HTTPS]";
-  assertEquals(headersOf(provider), { Accept: "text/plain" });
-  assertEquals(headersOf(`${provider}, healthCheck: { http: /up }`), { Accept: "text/plain" });
-  assertEquals(
-    headersOf(`${provider}, healthCheck: { headers: ${JSON.stringify(secret)} }`),
-    secret,
-  );
   assertEquals(headersOf(`${provider}, endpoints: [192.0.2.1]`), all);
   assertEquals(headersOf(`${provider}, endpoints: [vm1, vm2.fra.internal., 192.0.2.1]`), all);
-  for (const endpoints of ["eu.pay.example", "'eu.pay.example.:8443'", "192.0.2.1, pay.example"]) {
-    assertEquals(headersOf(`${provider}, endpoints: [${endpoints}]`), { Accept: "text/plain" });
+  assertStringIncludes(load(`${provider}, healthCheck: { http: /up }`).text, "secret header");
+  for (
+    const [endpoints, stranger] of [
+      ["", "api.pay.example"],
+      [", endpoints: [eu.pay.example]", "eu.pay.example"],
+      [", endpoints: ['eu.pay.example.:8443']", "eu.pay.example"],
+      [", endpoints: [192.0.2.1, pay.example]", "pay.example"],
+    ]
+  ) {
+    const keys = provider + endpoints;
+    const refusal = /error: .* secret header Authorization\W.*X-Probe of .* to (\S+),/;
+    assertEquals(refusal.exec(load(keys).text)?.[1], stranger);
+    assertEquals(headersOf(`${keys}, healthCheck: { headers: ${JSON.stringify(secret)} }`), secret);
+    assertEquals(headersOf(`${keys}, healthCheck: { headers: {} }`), undefined);
+    assertEquals(headersOf(`${keys}, healthCheck: { tcp: true }`), undefined);
+    assertEquals(load(keys, { Accept: "text/plain" }).check.headers, { Accept: "text/plain" });
   }
 });
