@@ -256,6 +256,7 @@ export class HealthMonitor implements Monitor {
     if (result.outcome === "blocked") {
       if (entry.isExpedited && entry.blocked === undefined) this.#changed.add(key);
       this.#blockedBy = entry.blocked = oneLine(result.error);
+      if (result.isStopped) this.#forget(entry);
       return;
     }
     const now = entry.checkedAt = this.#clock.now();
@@ -291,6 +292,17 @@ export class HealthMonitor implements Monitor {
     }
     if (before !== "unhealthy" && !entry.isUnhealthy) return;
     this.#index(key, entry.isUnhealthy ? entry : undefined);
+    this.#changed.add(key);
+  }
+
+  /** Puts a target that is no longer checked back in service, since no pass could do that. */
+  #forget(entry: Entry): void {
+    if (entry.state === UNKNOWN) return;
+    const { key } = entry.target;
+    entry.state = UNKNOWN;
+    entry.since = entry.goodUntil = this.#wallTime(this.#clock.now());
+    entry.failingSince = entry.advice = undefined;
+    this.#index(key, undefined);
     this.#changed.add(key);
   }
 

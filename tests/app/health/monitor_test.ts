@@ -277,3 +277,16 @@ Deno.test("monitor: resets connections only where local ports would run out", as
   await rig.clock.advance(300);
   assertEquals([...resets].sort(), ["127.1.0.0 false", "127.2.0.0 true"]);
 });
+
+Deno.test("monitor: a target whose check has stopped returns to service", async () => {
+  await using rig = new Rig();
+  const { key } = rig.add(targets(1));
+  rig.answer = () => REFUSED;
+  await rig.clock.advance(5000);
+  assert(rig.monitor.isUnhealthy(key));
+  rig.answer = () => ({ ...blocked("it is unchecked"), isStopped: true });
+  await rig.clock.advance(5000);
+  const { state, blocked: reason } = rig.monitor.healthOf(key)!;
+  assertEquals([state, reason, rig.monitor.saved()], ["unknown", "it is unchecked", []]);
+  assertEquals([rig.changes, [...rig.reasons]], [[[key], [key]], ["it is unchecked"]]);
+});

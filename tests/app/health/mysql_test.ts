@@ -121,3 +121,64 @@ Deno.test("mysql: no check connects while the server holds a login, and each nam
     assertEquals(state.accepted, 2);
   }
 });
+
+Deno.test("mysql: ed25519 gets a signature of the right length, at every check", async () => {
+  using server = await start("MYSQL");
+  const packets = [GREETING, packet(2, "\xfeclient_ed25519\0nonce"), packet(4, DENIED)];
+  for (let count = 0; count < 5; count++) {
+    const { verdict, heard } = await server.check(packets);
+    assertEquals([verdict, heard[1]], ["passed", "\x40\0\0\x03" + "\0".repeat(64)]);
+  }
+});
+
+Deno.test("mysql: a check stops after three logins that the server may have counted", async () => {
+  for (
+    const ending of [
+      [packet(2, "\xfeparsec\0nonce"), packet(4, DENIED)],
+      [packet(2, "\x01more"), packet(4, DENIED)],
+      [packet(2, "\xff\x13\x04Bad handshake")],
+      [packet(2, "\xff\x57\x0cInsecure transport is prohibited")],
+      [Buffer.from("no packet")],
+    ]
+  ) {
+    using server = await start("MYSQL");
+    for (let count = 0; count < 3; count++) {
+      // A denial does not reset the server's count, so it must not reset ours.
+      assertEquals((await server.check([GREETING, packet(2, DENIED)])).verdict, "passed");
+      assertEquals((await server.check([GREETING, ...ending])).verdict, "passed");
+    }
+    const result = await server.run();
+    assert(result.outcome === "blocked" && result.isStopped);
+    assertMatch(result.error, /is unchecked .*CREATE USER 'pinnace-health-check'@'127.0.0.1'/);
+    assertEquals(server.sockets.length, 6);
+  }
+});
+
+Deno.test("mysql: logins that fail only rarely stop no check", async () => {
+  using server = await start("MYSQL");
+  for (let count = 0; count < 2; count++) await server.check([GREETING, Buffer.from("no packet")]);
+  server.state.packets = [GREETING, packet(2, DENIED)];
+  for (let count = 0; count < 100; count++) await server.run();
+  server.state.packets = [GREETING, Buffer.from("no packet")];
+  for (let count = 0; count < 3; count++) assertEquals((await server.run()).outcome, "passed");
+});
+
+Deno.test("mysql: a server that has stalled gets one connection, which still logs in", async () => {
+  using server = await start("MYSQL");
+  using other = await start("HTTP");
+  const { state, sockets } = server;
+  await server.check([GREETING, packet(2, DENIED)]);
+  Object.assign(state, { packets: [], heard: [] });
+  const timeout = new AbortController();
+  const first = server.run(timeout.signal);
+  await until(() => state.open === 1, "the check has connected");
+  // This round trip lets the probe see its connection.
+  await other.check([]);
+  timeout.abort();
+  assertEquals([await first, await server.run()], [{ outcome: "passed" }, { outcome: "passed" }]);
+  sockets[1]!.write(GREETING);
+  await until(() => state.heard.length === 1, "the server has the login");
+  sockets[1]!.end(packet(2, DENIED));
+  await until(() => state.open === 0, "the connection has closed");
+  assertEquals(sockets.length, 2);
+});

@@ -2,7 +2,7 @@
 import { isMysql } from "../../../base/model/checked_port.ts";
 import { whenAborted } from "../../../base/util/until_aborted.ts";
 import { connectTcp } from "../../../core/net/dial/tcp.ts";
-import { tryLogin } from "../../../core/net/dial/mysql_login.ts";
+import { isFromMysql, tryLogin } from "../../../core/net/dial/mysql_login.ts";
 import { HOST_IS_BLOCKED } from "../../health/probe/mysql.ts";
 import { sendProxyHeader } from "../../health/probe/proxy_header.ts";
 import type { ReceiverTunnels } from "../receiver_tunnels.ts";
@@ -38,7 +38,7 @@ export async function loginToMysql(
   void sendProxyHeader(call.proxyProtocol, socket);
   const heard = await tryLogin(socket, undefined);
   socket.destroy();
-  if (heard !== "blocked") return heard === "mysql" ? accepted(start) : undefined;
+  if (heard !== "blocked") return isFromMysql(heard) ? accepted(start) : undefined;
   const error = tunnel === undefined
     ? HOST_IS_BLOCKED.error
     : HOST_IS_BLOCKED.error.replace("this machine", "the edge");

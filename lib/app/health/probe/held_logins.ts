@@ -8,7 +8,8 @@
 import type { Socket } from "node:net";
 import { Multimap } from "../../../base/util/indexes/multimap.ts";
 import type { CheckTarget } from "../target.ts";
-import type { ProbeResult } from "./result.ts";
+import { createAccount } from "./mysql.ts";
+import { PASSED, type ProbeResult } from "./result.ts";
 
 /** Milliseconds between two keepalive probes. Linux gives up after nine without an answer. */
 const KEEPALIVE_EVERY = 1000;
@@ -25,8 +26,11 @@ export class HeldLogins {
     const held = [...this.#sockets.get(`${address} ${port}`)];
     if (held.length === 0) return undefined;
     for (const socket of held) socket.setTimeout(UNUSED_INTERVALS * check.interval + UNUSED_MARGIN);
-    const advice = `run \`CREATE USER 'pinnace-health-check'@'${held[0]!.localAddress}'\` on ` +
-      "the server, without a password or privileges";
+    const { bytesRead, localAddress } = held[0]!;
+    if (bytesRead === 0) return PASSED;
+    const advice = `run ${
+      createAccount(localAddress)
+    } on the server, without a password or privileges`;
     return { outcome: "passed", advice };
   }
 

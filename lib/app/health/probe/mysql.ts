@@ -1,5 +1,7 @@
 /** Makes a `tcp` check harmless to MySQL and MariaDB, which count a bare connection against us. */
-import { tryLogin } from "../../../core/net/dial/mysql_login.ts";
+import { formatHostPort } from "../../../base/util/host_port.ts";
+import { isFromMysql, LOGIN_USER } from "../../../core/net/dial/mysql_login.ts";
+import type { RepeatedLogins } from "../../../core/net/dial/repeated_logins.ts";
 import type { CheckTarget } from "../target.ts";
 import type { Request } from "./request.ts";
 import { failed, PASSED, type ProbeResult } from "./result.ts";
@@ -15,11 +17,31 @@ export const HOST_IS_BLOCKED = failed(
     "`TRUNCATE TABLE performance_schema.host_cache` on MySQL",
 );
 
+/** Returns the statement for an account whose logins are quick and harmless. */
+export function createAccount(from: string | undefined): string {
+  return `\`CREATE USER '${LOGIN_USER}'@'${from}'\``;
+}
+
+/** Returns the result for an address that must get no further login. */
+export function stoppedResult(
+  logins: RepeatedLogins,
+  address: string,
+  { port }: CheckTarget,
+): ProbeResult | undefined {
+  const server = formatHostPort(address, port);
+  const from = logins.stoppedFrom(server);
+  if (from === undefined) return undefined;
+  const error = `${server} is unchecked and stays in service, because MySQL may block this ` +
+    `machine after more logins; run ${createAccount(from)} on the server and restart Pinnace, ` +
+    "or check another `port`";
+  return { outcome: "blocked", error, isStopped: true };
+}
+
 /** Returns the request of plain `tcp` checks. It remembers which targets have greeted like MySQL. */
-export function mysqlRequest(): Request {
+export function mysqlRequest(logins: RepeatedLogins): Request {
   const greeted = new WeakSet<CheckTarget>();
   const checks = new WeakMap<CheckTarget, number>();
-  return async (socket, { target, decide, awaitLogin }): Promise<ProbeResult> => {
+  return async (socket, { target, address, decide, awaitLogin }): Promise<ProbeResult> => {
     const isExpected = target.mysql === "declared" || greeted.has(target);
     if (!isExpected) {
       const count = checks.get(target) ?? 0;
@@ -28,10 +50,13 @@ export function mysqlRequest(): Request {
     }
     // The connection has opened, so the check passes even if it times out now.
     decide(PASSED);
-    const login = tryLogin(socket, isExpected ? undefined : GREETING_WAIT);
-    socket.once("data", () => awaitLogin(login));
+    const server = formatHostPort(address, target.port);
+    const login = logins.logIn(socket, server, isExpected ? undefined : GREETING_WAIT);
+    // A server that has stalled would count every connection that was closed before its greeting.
+    if (greeted.has(target)) awaitLogin(login);
+    else socket.once("data", () => awaitLogin(login));
     const heard = await login;
-    if (heard === "mysql" || heard === "blocked") greeted.add(target);
+    if (isFromMysql(heard)) greeted.add(target);
     else if (greeted.delete(target)) checks.delete(target);
     const result = heard === "blocked" ? HOST_IS_BLOCKED : PASSED;
     decide(result);

@@ -3,12 +3,13 @@ import net, { type Socket } from "node:net";
 import { duration } from "../../../base/util/display.ts";
 import { errorMessage } from "../../../base/util/error_message.ts";
 import { untilAborted } from "../../../base/util/until_aborted.ts";
+import { RepeatedLogins } from "../../../core/net/dial/repeated_logins.ts";
 import { addressesOrNone } from "../../../core/net/dns/missing_names.ts";
 import { systemLookups } from "../../../core/net/dns/shared_lookups.ts";
 import type { CheckTarget } from "../target.ts";
 import { HeldLogins } from "./held_logins.ts";
 import { httpRequest } from "./http1.ts";
-import { mysqlRequest } from "./mysql.ts";
+import { mysqlRequest, stoppedResult } from "./mysql.ts";
 import { sendProxyHeader } from "./proxy_header.ts";
 import { closedEarly, type Exchange, headersOf, type Request } from "./request.ts";
 import {
@@ -29,7 +30,7 @@ interface Prepared {
   readonly secure?: Secure | undefined;
   readonly request?: Request | undefined;
   readonly headers?: Exchange["headers"];
-  readonly logins?: HeldLogins;
+  readonly logins?: { readonly held: HeldLogins; readonly repeated: RepeatedLogins };
 }
 
 /** The lowest port that systems give to outbound connections. */
@@ -45,7 +46,8 @@ export function networkProbe(
   const tlsCache = new TlsCache(folder);
   /** The address of a name that is tried first: the last that passed, or the next untried one. */
   const preferred = new WeakMap<CheckTarget, string>();
-  const forMysql: Prepared = { request: mysqlRequest(), logins: new HeldLogins() };
+  const logins = { held: new HeldLogins(), repeated: new RepeatedLogins() };
+  const forMysql: Prepared = { request: mysqlRequest(logins.repeated), logins };
 
   async function prepare(target: CheckTarget): Promise<Prepared> {
     const { check } = target;
@@ -100,6 +102,8 @@ export function networkProbe(
 
 /** Ranks the results of a name's addresses: an answer tells more than a closed port. */
 function informs(result: ProbeResult): number {
+  // An address that is no longer checked may work, so the name must stay in service.
+  if (result.outcome === "blocked" && result.isStopped) return 3;
   if (result.outcome !== "failed") return 0;
   return result.unconnected === undefined ? 2 : 1;
 }
@@ -111,8 +115,9 @@ function checkAddress(
   { signal, reset, ignoresCa, confirmsHandshake }: Attempt,
 ): Promise<ProbeResult> {
   const { port, check, proxyProtocol } = target;
-  const ofHeldLogin = logins?.resultAt(address, target);
-  if (ofHeldLogin !== undefined) return Promise.resolve(ofHeldLogin);
+  const known = logins &&
+    (stoppedResult(logins.repeated, address, target) ?? logins.held.resultAt(address, target));
+  if (known !== undefined) return Promise.resolve(known);
   return new Promise((resolve) => {
     let stage: "connect" | "tls" | "request" = "connect";
     let secured: Socket | undefined;
@@ -138,7 +143,7 @@ function checkAddress(
     const timedOut = () => {
       if (logins !== undefined && login !== undefined) {
         isDone = true;
-        return resolve(logins.hold(socket, login, address, target));
+        return resolve(logins.held.hold(socket, login, address, target));
       }
       const reason = `timed out after ${duration(check.timeout)}`;
       if (stage === "connect") return finish(cannotConnect("unreachable", reason));
@@ -157,7 +162,8 @@ function checkAddress(
       if (secured !== undefined && request === undefined && confirmsHandshake) {
         return finish(await confirmHandshake(secured));
       }
-      finish(await request?.(secured ?? socket, { target, headers, decide, awaitLogin }) ?? PASSED);
+      const parts = { target, address, headers, decide, awaitLogin };
+      finish(await request?.(secured ?? socket, parts) ?? PASSED);
     };
     if (signal.aborted) return finish(blocked("the check started too late"));
     signal.addEventListener("abort", timedOut);

@@ -8,6 +8,8 @@ import { failed, PASSED, type ProbeFailure, type ProbeResult } from "./result.ts
 
 export interface Exchange {
   readonly target: CheckTarget;
+  /** The IP address that was dialled. */
+  readonly address: string;
   /** The result of {@link headersOf}. */
   readonly headers: Readonly<Record<string, string>>;
   /** Fixes the result, whatever happens while the body is read. */

@@ -8,10 +8,15 @@ import type { CheckTarget } from "../target.ts";
 import { CANNOT_CONNECT } from "../../../base/model/wire_phrases.ts";
 
 /** `blocked` says nothing about the endpoint: the check could not run. */
-export type ProbeResult =
-  | ProbePass
-  | ProbeFailure
-  | { readonly outcome: "blocked"; readonly error: string; readonly outOfFiles?: true };
+export type ProbeResult = ProbePass | ProbeFailure | ProbeBlock;
+
+interface ProbeBlock {
+  readonly outcome: "blocked";
+  readonly error: string;
+  readonly outOfFiles?: true;
+  /** Set if the check has stopped for good, so that no earlier result may stay in force. */
+  readonly isStopped?: true;
+}
 
 interface ProbePass {
   readonly outcome: "passed";
