@@ -33,6 +33,10 @@ export class ReachPorts {
     if (answers !== undefined) this.#ownAnswers.set(target, address === target ? answers + 1 : 0);
   }
 
+  isMysql(target: TunnelTarget): boolean {
+    return this.#ownAnswersOf(target) !== undefined;
+  }
+
   /** Records that a backend has greeted like MySQL. */
   recognize(target: TunnelTarget): void {
     this.#ownAnswers.getOrInsert(target, 1);

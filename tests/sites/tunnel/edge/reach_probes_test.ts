@@ -3,11 +3,14 @@ import { Buffer } from "node:buffer";
 import { EventEmitter } from "node:events";
 import { ReachProbes } from "../../../../lib/sites/tunnel/edge/reach_probes.ts";
 import { settle } from "../../../base/util/fake_clock.ts";
+import { until } from "../../../core/net/sockets.ts";
 
 class FakeSocket extends EventEmitter {
   readonly localAddress = "192.0.2.100";
   written = "";
   keepalives = 0;
+  bytesRead = 0;
+  writableEnded = false;
 
   constructor(readonly remoteAddress: string) {
     super();
@@ -22,6 +25,12 @@ class FakeSocket extends EventEmitter {
     return this;
   }
 
+  /** A server that reads the end of its input closes the connection. */
+  end() {
+    this.writableEnded = true;
+    queueMicrotask(() => this.destroy());
+  }
+
   destroy() {
     this.emit("close");
   }
@@ -32,10 +41,13 @@ function failure(code: string) {
 }
 
 /** Returns the problem after the ticks, and the addresses that were dialled. */
-async function run(targets: string[], connect, ticks = 15) {
+async function run(targets: string[], connect, ticks = 15, mayBeLocal = true) {
   const dialled: string[] = [];
-  using probes = new ReachProbes((target) => (dialled.push(target), connect(target)));
-  const permissions = new Map([["a", new Map(targets.map((one) => [one, { mayBeLocal: true }]))]]);
+  using probes = new ReachProbes((target, _, mayBeLocal) => {
+    dialled.push(target);
+    return connect(target, mayBeLocal);
+  });
+  const permissions = new Map([["a", new Map(targets.map((one) => [one, { mayBeLocal }]))]]);
   for (let tick = 0; tick < ticks; tick++) {
     probes.tick(true, () => ({ permissions }));
     await settle();
@@ -50,25 +62,59 @@ Deno.test("reach probes: a refusal is an answer, and other failures are not", as
   }
 });
 
-Deno.test("reach probes: backends on this machine count neither way", async () => {
-  const own = ["127.0.0.1:80", "[::1]:80", "localhost:80", "192.0.2.100:80"];
-  const connect = (target) =>
-    ({
-      "localhost:80": () => Promise.resolve(undefined),
-      "192.0.2.100:80": () => Promise.resolve(new FakeSocket("192.0.2.100")),
-      "192.0.2.1:80": () => failure("EHOSTUNREACH"),
-    })[target]();
-  assertEquals(await run(own, connect), { problem: undefined, dialled: own.slice(2) });
-  assertEquals((await run([...own, "192.0.2.1:80"], connect)).problem, "none");
+/** Returns a connection to a server that greets like SSH. */
+function talker(address: string): FakeSocket {
+  const socket = new FakeSocket(address);
+  socket.once("newListener", () => queueMicrotask(() => socket.emit("data", Buffer.from("SSH-"))));
+  return socket;
+}
+
+const [SILENT, OWN] = ["192.0.2.1:80", "192.0.2.100:80"];
+
+Deno.test("reach probes: a machine whose own backend accepts connections is not cut off", async () => {
+  for (const local of [OWN, "127.0.0.1:80", "[::1]:80", "localhost:80"]) {
+    const dead = Array.from({ length: 3 }, (_, at) => `127.0.0.1:${at + 1}`);
+    const connect = (target, mayBeLocal) => {
+      if (target !== local) return failure(target === SILENT ? "ETIMEDOUT" : "ECONNREFUSED");
+      return target === OWN || mayBeLocal ? talker("192.0.2.100") : undefined;
+    };
+    for (const ticks of [12, 13, 14, 15, 16]) {
+      assertEquals((await run([SILENT, ...dead, local], connect, ticks)).problem, undefined, local);
+    }
+    assertEquals((await run([SILENT, ...dead], connect)).problem, "none", "it refuses by itself");
+    if (local !== OWN) {
+      assertEquals((await run([SILENT, local], connect, 15, false)).problem, "none");
+    }
+  }
+});
+
+Deno.test("reach probes: loopback backends get no probe while they cannot matter", async () => {
+  const own = ["127.0.0.1:80", "[::1]:80"];
+  assertEquals(await run(own, () => failure("ECONNREFUSED")), { problem: undefined, dialled: [] });
+  const { dialled } = await run([...own, "192.0.2.1:80"], () => failure("ECONNREFUSED"));
+  assertEquals(new Set(dialled), new Set(["192.0.2.1:80"]));
+});
+
+Deno.test("reach probes: only the first keeps a backend waiting, and only for a moment", async () => {
+  const sockets: FakeSocket[] = [];
+  using probes = new ReachProbes(() => sockets[sockets.push(new FakeSocket("192.0.2.1")) - 1]);
+  const permissions = new Map([["a", new Map([["192.0.2.1:9100", {}]])]]);
+  for (let tick = 0; tick < 15; tick++) {
+    probes.tick(true, () => ({ permissions }));
+    await settle();
+    if (tick === 0) await until(() => sockets[0].writableEnded, "the first probe has ended");
+    assertEquals(sockets.at(-1).writableEnded, true);
+  }
+  assertEquals(sockets.map(({ written }) => written), ["", "", "", ""]);
 });
 
 /** Returns a connection to a MySQL that denies the login, unless it delays that answer. */
-function mysql({ delays = false } = {}): FakeSocket {
+function mysql({ delays = false, error = "\x15\x04" } = {}): FakeSocket {
   const socket = new FakeSocket("192.0.2.1");
   socket.once("newListener", () => {
     queueMicrotask(() => {
       socket.emit("data", Buffer.from("\x07\0\0\0\n8.4.0\0", "latin1"));
-      if (!delays) socket.emit("data", Buffer.from("\x03\0\0\x02\xff\x15\x04", "latin1"));
+      if (!delays) socket.emit("data", Buffer.from(`\x03\0\0\x02\xff${error}`, "latin1"));
     });
   });
   return socket;
@@ -122,4 +168,11 @@ Deno.test("reach probes: MySQL gets no second login while it delays the answer t
   });
   assertEquals(socket.written.includes("pinnace-health-check"), true);
   assertEquals(socket.keepalives, 11, "a lost LAN must end the connection soon");
+});
+
+Deno.test("reach probes: a MySQL that may count the logins gets three, and cuts no machine off", async () => {
+  const badHandshake = { error: "\x13\x04" };
+  const connect = (address) => address === CLOSED ? failure("EHOSTUNREACH") : mysql(badHandshake);
+  const { problem, dialled } = await run([MYSQL], connect, 100);
+  assertEquals([problem, countOf(dialled, MYSQL)], [undefined, 3]);
 });
