@@ -43,17 +43,15 @@ export function mysqlRequest(logins: RepeatedLogins): Request {
   const checks = new WeakMap<CheckTarget, number>();
   return async (socket, { target, address, decide, awaitLogin }): Promise<ProbeResult> => {
     const isExpected = target.mysql === "declared" || greeted.has(target);
-    if (!isExpected) {
-      const count = checks.get(target) ?? 0;
-      checks.set(target, count + 1);
-      if (count % LISTEN_EVERY !== 0) return PASSED;
-    }
+    const count = checks.get(target) ?? 0;
+    checks.set(target, count + 1);
+    if (!isExpected && count % LISTEN_EVERY !== 0) return PASSED;
     // The connection has opened, so the check passes even if it times out now.
     decide(PASSED);
     const server = formatHostPort(address, target.port);
     const login = logins.logIn(socket, server, isExpected ? undefined : GREETING_WAIT);
-    // A server that has stalled would count every connection that was closed before its greeting.
-    if (greeted.has(target)) awaitLogin(login);
+    // A slow server would count every connection that was closed before its greeting.
+    if (isExpected && count > 0) awaitLogin(login);
     else socket.once("data", () => awaitLogin(login));
     const heard = await login;
     if (isFromMysql(heard)) greeted.add(target);
