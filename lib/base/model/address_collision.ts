@@ -1,7 +1,8 @@
 /**
- * A virtual IP is a hash of the host, so two services can get the same one. A proxy then sends the
- * connections of both to one of them, if they also have a TCP port and a caller in common. Every
- * route blocks the change that would bring such a pair about, with this rule. No I/O.
+ * Two services can get the same virtual IP, which is a hash of the host, or list addresses that
+ * overlap. A proxy then sends the connections of both to one of them, if they also have a TCP port and
+ * a caller in common. Every route blocks the change that would bring such a pair about, with this
+ * rule. A manifest may list any address, as in Istio. No I/O.
  */
 import ipaddr from "ipaddr.js";
 import { audienceOf, audiencesOverlap, type Exported } from "./audience.ts";
@@ -11,49 +12,91 @@ import { formatHostPort } from "../util/host_port.ts";
 export const COLLISION_RULE = { id: "pinnace/address-collision", severity: "error" } as const;
 
 /** The older service must keep its address, because its callers have resolved it already. */
-export const COLLISION_REMEDY = "give the newer of the two another host, or an unused IP, as in " +
-  "`addresses: [240.0.0.10]`; for a service of a registry, write that key in `overrides`, under " +
-  "the name that the service has in the registry";
+const VIRTUAL_IP_REMEDY = "give the newer of the two another host, or an unused IP, as in " +
+  "`addresses: [240.0.0.10]`";
+
+const LISTED_ADDRESS_REMEDY = "list in `addresses` of each only its own IPs, or keep only `auto`";
 
 /** The smallest range of `defaults.addresses` has 256 addresses. */
 const MIN_RANGE_BITS = 8;
 
 export interface AddressUser extends Exported {
   readonly hosts: readonly string[];
+  readonly addresses: readonly string[];
+  /**
+   * Whether it is a service or a registry's entry, and not a manifest. A receiver is not told that,
+   * so by default it counts as a service if it has a virtual IP.
+   */
+  readonly isService?: boolean | undefined;
 }
 
-/** The address and number of a plain TCP port. */
+/** The address or CIDR, and the number of a plain TCP port. */
 export interface Listener {
   readonly address: string;
   readonly port: number;
 }
 
 export function listenersOf(addresses: readonly string[], tcpPorts: readonly number[]): Listener[] {
-  return addresses.filter((address) => !address.includes("/"))
-    .flatMap((address) => tcpPorts.map((port) => ({ address, port })));
+  return addresses.flatMap((address) => tcpPorts.map((port) => ({ address, port })));
 }
 
 export function listenerKey({ address, port }: Listener): string {
   return `${address}:${port}`;
 }
 
-/**
- * Returns the one of `others`, which all have the listener too, that a service collides with. An
- * address that a file lists is its author's choice, and does not count.
- */
+/** Returns the key under which to index a {@link listenerKey}, besides itself. */
+export function groupKeyOf(key: string): string {
+  return `${key.includes("/") ? "ranges" : "addresses"} ${key.slice(key.lastIndexOf(":"))}`;
+}
+
+/** Returns the index keys that find every listener which may overlap that of a {@link listenerKey}. */
+export function rivalKeysOf(key: string): string[] {
+  const port = key.slice(key.lastIndexOf(":"));
+  return [key.includes("/") ? `addresses ${port}` : key, `ranges ${port}`];
+}
+
+/** Returns the one of `others`, which all have the listener's port, that a service collides with. */
 export function findRival<Other>(
   { address }: Listener,
   service: AddressUser,
   others: ReadonlySet<Other>,
   describe: (other: Other) => AddressUser,
 ): Other | undefined {
-  if (others.size === 0 || !isAllocatedTo(address, service)) return undefined;
-  const hosts = new Set(service.hosts.map((host) => host.toLowerCase()));
   return others.values().find((one) => {
     const other = describe(one);
-    return !other.hosts.some((host) => hosts.has(host.toLowerCase())) &&
-      audiencesOverlap(audienceOf(service), audienceOf(other)) && isAllocatedTo(address, other);
+    return other.addresses.some((theirs) => collide([service, address], [other, theirs])) &&
+      !shareHost(service, other) && audiencesOverlap(audienceOf(service), audienceOf(other));
   });
+}
+
+type Use = readonly [user: AddressUser, address: string];
+
+/** A virtual IP within another's range does no harm, since proxies prefer the narrower match. */
+function collide(...uses: readonly [Use, Use]): boolean {
+  if (!overlap(uses[0][1], uses[1][1])) return false;
+  const virtual = uses.filter(([user, address]) => isAllocatedTo(address, user));
+  return virtual.length === 2 || (virtual.length === 0 && uses.every(([user]) => isService(user)));
+}
+
+function overlap(a: string, b: string): boolean {
+  if (a === b) return true;
+  const [one, other] = [a, b].map(rangeOf);
+  return one !== undefined && one[0].kind() === other?.[0].kind() &&
+    one[0].match(other[0], Math.min(one[1], other[1]));
+}
+
+function rangeOf(text: string): ReturnType<typeof ipaddr.parseCIDR> | undefined {
+  const cidr = text.includes("/") ? text : `${text}/${text.includes(":") ? 128 : 32}`;
+  return ipaddr.isValidCIDR(cidr) ? ipaddr.parseCIDR(cidr) : undefined;
+}
+
+function isService(user: AddressUser): boolean {
+  return user.isService ?? user.addresses.some((one) => isAllocatedTo(one, user));
+}
+
+export function shareHost(a: AddressUser, b: AddressUser): boolean {
+  const hosts = new Set(a.hosts.map((host) => host.toLowerCase()));
+  return b.hosts.some((host) => hosts.has(host.toLowerCase()));
 }
 
 /**
@@ -68,16 +111,25 @@ export function continues(service: AddressUser, earlier: AddressUser): boolean {
 }
 
 /** `other` names the service that has the listener. A site is not told that name. */
-export function collisionReason({ address, port }: Listener, other = "another service"): string {
-  return `its virtual IP and TCP port ${
-    formatHostPort(address, port)
-  } are also those of ${other}, so the ` +
-    "callers of one would reach the other";
+export function explainCollision(
+  { address, port }: Listener,
+  service: AddressUser,
+  other = "another service",
+): { readonly reason: string; readonly remedy: string } {
+  const isVirtual = isAllocatedTo(address, service);
+  const subject = isVirtual
+    ? `its virtual IP and TCP port ${formatHostPort(address, port)} are also those of`
+    : `on the TCP port ${port}, its address ${address} overlaps one of`;
+  return {
+    reason: `${subject} ${other}, so the callers of one would reach the other`,
+    remedy: `${isVirtual ? VIRTUAL_IP_REMEDY : LISTED_ADDRESS_REMEDY}; for a service of a ` +
+      "registry, write that key in `overrides`, under the name that the service has in the registry",
+  };
 }
 
 /** A receiver does not know the `defaults.addresses` of an edge, so every size of range is tried. */
-function isAllocatedTo(address: string, { namespace, hosts: [host] }: AddressUser): boolean {
-  if (host === undefined || !ipaddr.isValid(address)) return false;
+export function isAllocatedTo(address: string, { namespace, hosts: [host] }: AddressUser): boolean {
+  if (host === undefined || address.includes("/") || !ipaddr.isValid(address)) return false;
   const longest = (address.includes(":") ? 128 : 32) - MIN_RANGE_BITS;
   for (let length = 1; length <= longest; length++) {
     if (allocateAddress(`${address}/${length}`, namespace, host) === address) return true;

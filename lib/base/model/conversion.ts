@@ -15,7 +15,7 @@ export interface GeneratedResource {
 export type EntryOutline =
   & ServiceOutline
   & Pick<Service, "labels" | "workloadSelector">
-  & { readonly resolution: string };
+  & { readonly resolution: string; readonly isManifest?: true };
 
 /** The fields of a DestinationRule that decide whether it displaces a generated one. */
 export interface PolicyOutline {

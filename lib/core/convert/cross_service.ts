@@ -4,8 +4,8 @@
  */
 import { plural } from "../../base/util/text.ts";
 import type { EntryOutline, ServiceFinding } from "../../base/model/conversion.ts";
-import type { ServiceOutline } from "../../base/model/service.ts";
-import { checkCollisions } from "./address_collisions.ts";
+import { isAllocatedTo, shareHost } from "../../base/model/address_collision.ts";
+import { checkCollisions, collision } from "./address_collisions.ts";
 import { checkAliases } from "./aliases.ts";
 import { audienceOf } from "../../base/model/audience.ts";
 import { type AddressRange, toRange } from "./rules/syntax/addresses.ts";
@@ -14,7 +14,7 @@ import { type RuleInfo, toFinding } from "./rules/rule.ts";
 import { checkSharedHosts } from "./shared_hosts.ts";
 import { checkWildcards } from "./wildcards.ts";
 
-/** Two services use the same plain TCP port, with overlapping addresses or both without any. */
+/** Two entries use the same plain TCP port, and `address_collision.ts` does not forbid that. */
 export const TCP_PORT_RULE: RuleInfo = { id: "pinnace/tcp-port-taken", severity: "warning" };
 
 /** Maximum findings per port number. The last finding includes a count of the rest. */
@@ -39,7 +39,7 @@ export function checkAcrossServices(services: readonly EntryOutline[]): ServiceF
   ];
 }
 
-function checkPorts(services: readonly ServiceOutline[]): ServiceFinding[] {
+function checkPorts(services: readonly EntryOutline[]): ServiceFinding[] {
   const byPort = new Map<number, PortClaim[]>();
   services.forEach((service, index) => {
     service.ports.forEach((port, portIndex) => {
@@ -54,7 +54,7 @@ function checkPorts(services: readonly ServiceOutline[]): ServiceFinding[] {
 }
 
 interface PortClaim {
-  readonly service: ServiceOutline;
+  readonly service: EntryOutline;
   readonly index: number;
   readonly portIndex: number;
 }
@@ -67,16 +67,36 @@ interface PortConflict {
 }
 
 function checkPort(claims: readonly PortClaim[]): ServiceFinding[] {
+  const ranges = claims.flatMap(rangesOf);
+  const overlaps = rangeConflicts(ranges);
+  const collisions = overlaps.length === 0 ? [] : listedCollisions(ranges);
+  const colliding = new Set(collisions.map(({ claim }) => claim));
   const conflicts = [
+    ...collisions,
     ...addresslessConflicts(claims.filter(({ service }) => service.addresses.length === 0)),
-    ...rangeConflicts(claims.filter(({ service }) => service.addresses.length > 0)),
+    ...overlaps.filter(({ claim }) => !colliding.has(claim)),
   ];
-  const findings = conflicts.slice(0, FINDINGS_PER_PORT).map(describe);
+  const findings = conflicts.slice(0, FINDINGS_PER_PORT)
+    .map((one) => colliding.has(one.claim) ? describeCollision(one) : describe(one));
   const more = conflicts.length - findings.length;
   if (more <= 0) return findings;
   const last = findings.pop()!;
   const message = `${last.finding.message} (and ${plural(more, "more conflict")} on this port)`;
   return [...findings, { ...last, finding: { ...last.finding, message } }];
+}
+
+/** With resolution NONE, a connection goes on to the address that it was made to. */
+function listedCollisions(ranges: readonly RangeClaim[]): PortConflict[] {
+  const listed = ranges.filter(({ address, claim: { service } }) =>
+    !service.isManifest && service.resolution !== "NONE" && !isAllocatedTo(address, service)
+  );
+  return rangeConflicts(listed)
+    .filter(({ claim, earlier }) => !shareHost(claim.service, earlier.service));
+}
+
+function describeCollision({ claim, earlier, address }: PortConflict): ServiceFinding {
+  const port = claim.service.ports[claim.portIndex]!.number;
+  return collision(claim.index, claim.service, { address, port }, earlier.service);
 }
 
 function describe({ claim, earlier, address }: PortConflict): ServiceFinding {
@@ -113,8 +133,7 @@ interface RangeClaim {
  * Finds overlapping address ranges. Two CIDR prefixes are either nested or disjoint, so a short
  * stack holds all ranges that enclose the current one.
  */
-function rangeConflicts(claims: readonly PortClaim[]): PortConflict[] {
-  const ranges = claims.flatMap(rangesOf);
+function rangeConflicts(ranges: RangeClaim[]): PortConflict[] {
   ranges.sort(({ range: a, claim: { index: i } }, { range: b, claim: { index: j } }) =>
     compare(a.first, b.first) || compare(b.last, a.last) || i - j
   );

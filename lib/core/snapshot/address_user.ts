@@ -1,4 +1,4 @@
-/** Reads from a ServiceEntry what decides whether its virtual IP collides with another's. */
+/** Reads from a ServiceEntry what decides whether its addresses collide with another's. */
 import {
   type AddressUser,
   type Listener,
@@ -6,6 +6,7 @@ import {
 } from "../../base/model/address_collision.ts";
 import { namespaceOf, type Resource } from "../../base/model/resource.ts";
 import { readExportTo, readTcpEntry } from "../../base/wire/tcp_entry.ts";
+import { isOfRegistry } from "./instances.ts";
 
 export function listenersOfEntry({ bytes }: Resource): Listener[] {
   const { addresses = [], ports = [] } = readTcpEntry(bytes) ?? {};
@@ -13,10 +14,13 @@ export function listenersOfEntry({ bytes }: Resource): Listener[] {
 }
 
 /** The entry must have a listener. */
-export function addressUserOf({ name, bytes }: Resource): AddressUser {
+export function addressUserOf(entry: Resource): AddressUser {
+  const { hosts, addresses } = readTcpEntry(entry.bytes)!;
   return {
-    namespace: namespaceOf(name),
-    hosts: readTcpEntry(bytes)!.hosts,
-    exportTo: readExportTo(bytes),
+    namespace: namespaceOf(entry.name),
+    hosts,
+    addresses,
+    exportTo: readExportTo(entry.bytes),
+    isService: isOfRegistry(entry) || undefined,
   };
 }

@@ -1,13 +1,9 @@
 /**
- * The virtual IPs of two entries may collide (`base/model/address_collision.ts`), whether they come
+ * The addresses of two entries may collide (`base/model/address_collision.ts`), whether they come
  * from one source or two. This file keeps the change that would cause that out of the merged
  * entries: a new entry is left out, and an edited one stays as it was. No I/O.
  */
-import {
-  COLLISION_REMEDY,
-  COLLISION_RULE,
-  collisionReason,
-} from "../../base/model/address_collision.ts";
+import { COLLISION_RULE, explainCollision } from "../../base/model/address_collision.ts";
 import type { BlockedObject } from "../../base/model/blocks.ts";
 import type { Finding } from "../../base/model/finding.ts";
 import type { Multimap } from "../../base/util/indexes/multimap.ts";
@@ -71,12 +67,11 @@ export class AddressCollisions {
 
   blocksOf(source: string): BlockedObject[] {
     return [...this.#blocked].filter(([, one]) => one.source === source)
-      .map(([name, { listener }]) => ({
+      .map(([name, { listener, service }]) => ({
         kind: SERVICE_ENTRY,
         name,
         code: "conflict",
-        reason: collisionReason(listener),
-        remedy: COLLISION_REMEDY,
+        ...explainCollision(listener, service),
       }));
   }
 
@@ -88,13 +83,21 @@ export class AddressCollisions {
   }
 
   findings(): Finding[] {
-    return this.#blocked.entries().take(MAX_FINDINGS).map(([subject, { listener, rival }]) => ({
-      severity: COLLISION_RULE.severity,
-      rule: COLLISION_RULE.id,
-      subject,
-      message: `its change is not served: ${collisionReason(listener, rival)}`,
-      hint: COLLISION_REMEDY,
-    })).toArray();
+    return this.#blocked.entries().take(MAX_FINDINGS).map(([subject, obstacle]) => {
+      const { reason, remedy } = explainCollision(
+        obstacle.listener,
+        obstacle.service,
+        obstacle.rival,
+      );
+      const { severity, id: rule } = COLLISION_RULE;
+      return {
+        severity,
+        rule,
+        subject,
+        message: `its change is not served: ${reason}`,
+        hint: remedy,
+      };
+    }).toArray();
   }
 
   #setBlocked(found: ReadonlyMap<string, Obstacle>, union: Pick<Union, "owner">): void {

@@ -1,9 +1,12 @@
 /** Decides which changed entries of one update may be served, for `address_collisions.ts`. No I/O. */
 import {
+  type AddressUser,
   continues,
   findRival,
+  groupKeyOf,
   type Listener,
   listenerKey,
+  rivalKeysOf,
 } from "../../base/model/address_collision.ts";
 import type { Resource } from "../../base/model/resource.ts";
 import { Multimap } from "../../base/util/indexes/multimap.ts";
@@ -13,6 +16,7 @@ import { hostsOfEntry } from "../../core/snapshot/entry_hosts.ts";
 
 export interface Obstacle {
   readonly listener: Listener;
+  readonly service: AddressUser;
   /** The name of the entry that has the listener. */
   readonly rival: string;
 }
@@ -21,9 +25,13 @@ export interface Obstacle {
 export function indexListeners(entries: Collection): Multimap {
   const index = new Multimap();
   for (const entry of entries) {
-    for (const listener of listenersOfEntry(entry)) index.add(listenerKey(listener), entry.name);
+    for (const key of indexKeysOf(entry)) index.add(key, entry.name);
   }
   return index;
+}
+
+function indexKeysOf(entry: Resource): string[] {
+  return listenersOfEntry(entry).map(listenerKey).flatMap((key) => [key, groupKeyOf(key)]);
 }
 
 /** Applies the changes of one update to the index of the served entries. */
@@ -47,7 +55,7 @@ export class ListenerAdmission {
   remove(name: string): void {
     const entry = this.servedAs(name);
     this.#replaced.set(name, undefined);
-    for (const key of entry ? listenersOfEntry(entry).map(listenerKey) : []) {
+    for (const key of entry ? indexKeysOf(entry) : []) {
       this.#index.delete(key, name);
       this.#former.add(key, entry!);
     }
@@ -90,19 +98,19 @@ export class ListenerAdmission {
 
   #findObstacle(entry: Resource, gained: readonly Listener[]): Obstacle | undefined {
     for (const listener of gained) {
-      const others = this.#index.get(listenerKey(listener));
+      const names = rivalKeysOf(listenerKey(listener)).flatMap((key) => [...this.#index.get(key)]);
+      const others = new Set(names.filter((name) => name !== entry.name));
       if (others.size === 0) continue;
+      const service = addressUserOf(entry);
       const describe = (name: string) => addressUserOf(this.servedAs(name)!);
-      const rival = findRival(listener, addressUserOf(entry), others, describe);
-      if (rival !== undefined) return { listener, rival };
+      const rival = findRival(listener, service, others, describe);
+      if (rival !== undefined) return { listener, service, rival };
     }
     return undefined;
   }
 
   #add(entry: Resource): void {
     this.#replaced.set(entry.name, entry);
-    for (const listener of listenersOfEntry(entry)) {
-      this.#index.add(listenerKey(listener), entry.name);
-    }
+    for (const key of indexKeysOf(entry)) this.#index.add(key, entry.name);
   }
 }

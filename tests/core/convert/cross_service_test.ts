@@ -2,6 +2,7 @@ import { assert, assertEquals } from "@std/assert";
 import fc from "../../fast_check.ts";
 import ipaddr from "ipaddr.js";
 import { checkAcrossServices, FINDINGS_PER_PORT } from "../../../lib/core/convert/cross_service.ts";
+import { allocateAddress, AUTO_RANGE } from "../../../lib/base/model/auto_address.ts";
 import type { Service } from "../../../lib/base/model/service.ts";
 import { service } from "./service.ts";
 import { fullTest, runs } from "../../scale.ts";
@@ -32,6 +33,26 @@ Deno.test("cross-service checks: only overlapping addresses clash", () => {
   assertEquals(found(a, tcp("c", { addresses: ["11.0.0.1", "2001:db8::1"] })), []);
   assertEquals(found(a, tcp("c")), [], "a service without addresses has its own listener");
   assertEquals(found(tcp("x", { addresses: ["::/0"] }), tcp("y", { addresses: ["::1"] })), [1]);
+});
+
+Deno.test("cross-service checks: an overlap is an error between services, but not for a manifest", () => {
+  const rulesOf = (...all: Service[]) =>
+    checkAcrossServices(all).map(({ finding }) => finding.rule);
+  const db = (name: string, address: string, more = {}) =>
+    tcp(name, { hosts: [`${name}.test`], resolution: "STATIC", addresses: [address], ...more });
+  const wide = db("a", "10.0.0.0/24");
+  for (const address of ["10.0.0.0/24", "10.0.0.0/16", "10.0.0.7"]) {
+    assertEquals(rulesOf(wide, db("b", address)), ["pinnace/address-collision"]);
+    for (const more of [
+      { isManifest: true },
+      { resolution: "NONE" },
+      { hosts: ["a.test"], namespace: "x" },
+    ]) {
+      assert(!rulesOf(wide, db("b", address, more)).includes("pinnace/address-collision"));
+    }
+  }
+  const virtual = db("b", allocateAddress(AUTO_RANGE, "default", "b.test"));
+  assertEquals(rulesOf(db("a", "0.0.0.0/0"), virtual), ["pinnace/tcp-port-taken"]);
 });
 
 Deno.test("cross-service checks: TLS and HTTP services can share a port", () => {
@@ -90,7 +111,7 @@ Deno.test("cross-service checks: agrees with a pairwise reference check", async 
       assertEquals(actual.length > 0, expected);
       for (const { service: index, finding } of actual) {
         const other = services.find(({ namespace, name }) =>
-          new RegExp(`used by ${namespace}/${name}\\b`).test(finding.message)
+          new RegExp(`(used by|one of) ${namespace}/${name}\\b`).test(finding.message)
         )!;
         assert(clash(services[index]!, other), finding.message);
       }

@@ -58,3 +58,16 @@ Deno.test("address collisions: a local newcomer does not take the address of a r
     async () => `${await edge.hosts()}` === `${newcomer}.test`,
   );
 });
+
+Deno.test("address collisions: a registry's newcomer does not take the range of another service", async () => {
+  await using nacos = await FakeNacos.start();
+  nacos.set("orders", [{ ip: "10.1.0.1", port: 5432 }]);
+  const entry = { ...nacos.entry, host: "{service}.test", addresses: ["10.1.0.0/24"] };
+  await using edge = await startEdge(entry);
+  await edge.serves("orders.test", ["10.1.0.1:5432"]);
+  nacos.set("ledger", [{ ip: "10.1.0.2", port: 5432 }]);
+  const { subject } = await edge.finding("pinnace/address-collision");
+  assertEquals([subject, await edge.hosts()], ["default/ledger.test", ["orders.test"]]);
+  await edge.configure({ ...entry, overrides: { ledger: { addresses: ["auto"] } } });
+  await edge.serves("ledger.test", ["10.1.0.2:5432"]);
+});

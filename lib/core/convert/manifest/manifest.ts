@@ -203,6 +203,7 @@ function outlineOf({ name, namespace, labels }: Metadata, spec: object): EntryOu
     aliases: [],
     labels,
     resolution: String(resolution),
+    isManifest: true,
     ...(workloadSelector && { workloadSelector: workloadSelector.labels }),
   };
 }

@@ -3,6 +3,7 @@
  * keys, and is made again when an object with one of its keys changes.
  */
 import { type LiveObject, VERSION_KEY } from "./objects.ts";
+import { groupKeyOf } from "../../../base/model/address_collision.ts";
 import { isShortHost } from "../../../base/model/full_host.ts";
 import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
 import { namespaceOf } from "../../../base/model/resource.ts";
@@ -100,7 +101,7 @@ export function lookupKeysOf(live: LiveObject): string[] {
 /** An entry's hosts and listeners are keys as they are. */
 export function indexKeysOf(live: LiveObject): string[] {
   const { name, hosts, listeners = [], selector = {}, rule, selectedAs } = live;
-  const keys = [...hosts, ...listeners];
+  const keys = [...hosts, ...listeners, ...new Set(listeners.map(groupKeyOf))];
   const [label] = Object.entries(selector);
   if (label !== undefined) keys.push(selectorKey(namespaceOf(name), label));
   for (const [key, value] of Object.entries(selector)) {

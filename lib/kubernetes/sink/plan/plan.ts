@@ -150,7 +150,7 @@ export function plan(input: PlanInput): ClusterPlan {
   const marked: Write[] = [];
   const copies = [...input.copies ?? []];
   const hosts = new Set<string>();
-  const collisions = new AddressCollisions(objects);
+  const collisions = new AddressCollisions(objects, label);
   const own = (live: LiveObject | undefined) =>
     live?.owner === label && !isGone(live) ? live : undefined;
   const refuse = (write: Write, why: SinkProblem) => {
