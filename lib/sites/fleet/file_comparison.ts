@@ -70,14 +70,14 @@ function judgeOffline(site: FleetSite, digest: string): FileComparison {
     return lacking("not known", "the site is not connected, and has not confirmed these files");
   }
   const note = "the site is not connected, but had confirmed these files before it left";
-  const standby = site.standby && standbyLack(site, digest);
-  return standby ?? { state: "not known", isConfirmed: false, note };
+  return standbyLack(site, digest) ?? { state: "not known", isConfirmed: false, note };
 }
 
 /** A standby pushes nothing, so it need only have loaded the files, and be ready to push them. */
 function standbyLack(site: FleetSite, digest: string): FileComparison | undefined {
-  if (expectedStandby(site) === undefined) return undefined;
-  if (site.standby === undefined) return lacking("not known", "the standby is not connected");
+  if (site.standby === undefined) {
+    return expectedStandby(site) && lacking("not known", "the standby is not connected");
+  }
   const files = site.standby.report?.files;
   if (files === undefined) return lacking("not known", "the standby has not reported its files");
   if (files.digest !== undefined && files.digest !== digest) {
