@@ -1,0 +1,25 @@
+/**
+ * Situations in which a command or page has once been wrong. Each key ends a test's name.
+ *
+ * @module
+ */
+import type { Case } from "./events.ts";
+
+export const CASES: Readonly<Record<string, Case>> = {
+  "the last backend of a version is drained": {
+    route: "replica",
+    events: [{ do: "edit", site: "ams", blue: 50, drained: ["g1"] }],
+  },
+  "a file loses its last service and its final newline": {
+    route: "single",
+    events: [{ do: "edit", site: "ams", flaw: "cut" }],
+  },
+  "nothing includes a new file": {
+    route: "unreplicated",
+    events: [{ do: "edit", site: "ams", flaw: "unlisted" }],
+  },
+  "a site is switched off, and another one changes": {
+    route: "replica",
+    events: [{ do: "stop", site: "fra" }, { do: "edit", site: "ams", port: 81 }],
+  },
+};

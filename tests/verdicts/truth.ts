@@ -1,0 +1,125 @@
+/**
+ * Compares the files with what is served at a quiet moment. It imports nothing of Pinnace.
+ *
+ * @module
+ */
+import type { IstioObject } from "../comparison/streams.ts";
+import { servedCalls, serviceOfCall, wantedCalls } from "./calls.ts";
+import {
+  type Folder,
+  type Machine,
+  type Pods,
+  type Setup,
+  type SiteName,
+  type State,
+  writesToCluster,
+} from "./events.ts";
+import { filesOf, SERVICES_FILE, servicesOf } from "./files.ts";
+
+/** A description of each service whose calls do not go where the files say, by its name. */
+export type Differences = ReadonlyMap<string, string>;
+
+export class Truth {
+  readonly #setup: Setup;
+  readonly #objects: readonly IstioObject[];
+  /** The last quiet moment at which each site had a running machine. */
+  readonly #lastSeen: ReadonlyMap<SiteName, Truth>;
+
+  constructor(
+    setup: Setup,
+    readonly state: State,
+    objects: readonly IstioObject[],
+    before?: Truth,
+  ) {
+    this.#setup = setup;
+    this.#objects = objects;
+    this.#lastSeen = new Map(
+      state.keys().map((
+        site,
+      ) => [site, this.isOffline(site) ? before!.#lastSeen.get(site)! : this]),
+    );
+  }
+
+  get sites(): SiteName[] {
+    return [...this.state.keys()];
+  }
+
+  /** Compares the site's folder in the repository. */
+  ofSite(site: SiteName): Differences {
+    return this.#compare(site, this.state.get(site)!.folder);
+  }
+
+  /** Compares the files on a machine. There, only those count that its main file includes. */
+  ofMachine(site: SiteName, { folder }: Machine): Differences {
+    return this.#compare(site, folder.flaw === "unlisted" ? { services: folder.services } : folder);
+  }
+
+  isOffline(site: SiteName): boolean {
+    return !this.state.get(site)!.machines.some(({ isRunning }) => isRunning);
+  }
+
+  /** Whether every machine of the site had the repository's files when the site last ran. */
+  hasFetched(site: SiteName): boolean {
+    const text = loadedText(site, this.state.get(site)!.folder);
+    return this.#lastSeen.get(site)!.state.get(site)!.machines
+      .every(({ folder }) => loadedText(site, folder) === text);
+  }
+
+  /** Whether the site runs, but one of its machines is stopped or has other files. */
+  lacksStandby(site: SiteName): boolean {
+    const { machines } = this.state.get(site)!;
+    return new Set(machines.map((one) => one.isRunning && loadedText(site, one.folder))).size > 1;
+  }
+
+  /** Whether the site is offline, and has left without its present folder in effect. */
+  hasLeftUnconfirmed(site: SiteName): boolean {
+    if (!this.isOffline(site)) return false;
+    const then = this.#lastSeen.get(site)!;
+    return !this.hasFetched(site) || then.ofSite(site).size > 0 || then.lacksStandby(site);
+  }
+
+  /** Whether a share of `toCluster` goes to the machines for lack of a ready pod. */
+  lacksPods(site: SiteName): boolean {
+    const { machines, pods } = this.state.get(site)!;
+    return writesToCluster(this.#setup.route) && pods !== "ready" &&
+      machines.some(({ folder }) => folder.flaw || folder.services.orders?.toCluster);
+  }
+
+  #compare(site: SiteName, folder: Folder): Differences {
+    const pods = this.#podsOf(site, folder);
+    const wanted = wantedCalls(servicesOf(site, folder), site, pods);
+    const served = new Map([
+      ...this.#withdrawnCalls(site),
+      ...servedCalls(this.#objects, site, pods),
+    ]);
+    const differences = new Map<string, string>();
+    for (const call of new Set([...wanted.keys(), ...served.keys()])) {
+      if (wanted.get(call) === served.get(call)) continue;
+      const [said, done] = [wanted, served].map((calls) => calls.get(call) ?? "none");
+      differences.set(
+        serviceOfCall(call),
+        `${site} ${call}: the files say ${said}; served: ${done}`,
+      );
+    }
+    return differences;
+  }
+
+  /** Over xds://, nothing watches the pods, so they are deployed while the folder sends them calls. */
+  #podsOf(site: SiteName, folder: Folder): Pods {
+    if (writesToCluster(this.#setup.route)) return this.state.get(site)!.pods;
+    return folder.services.orders?.toCluster === undefined ? "absent" : "ready";
+  }
+
+  /** `withdrawAfter` asks for an offline site to leave a host that others serve, so those calls count. */
+  #withdrawnCalls(site: SiteName): [string, string][] {
+    if (!this.#setup.withdraws || !this.isOffline(site)) return [];
+    const isServedByOther = (call: string) =>
+      this.sites.some((one) => one !== site && servedCalls(this.#objects, one, "absent").has(call));
+    return [...servedCalls(this.#lastSeen.get(site)!.#objects, site, "absent")]
+      .filter(([call]) => serviceOfCall(call) === "pos" && isServedByOther(call));
+  }
+}
+
+function loadedText(site: SiteName, folder: Folder): string {
+  return filesOf(site, folder)[SERVICES_FILE]!;
+}
