@@ -93,6 +93,7 @@ export function* checkEdgeDisplays(
   const differences = truth.ofMachine(site, machine);
   yield* checkPage(shown);
   if (differences.size > 0 && !shown.hasProblem) yield "no problem, but calls differ";
+  if (truth.hasRivalFiles(site) && !shown.hasProblem) yield "no problem, but failover is off";
   const isWell = differences.size === 0 && !truth.lacksStandby(site) && !truth.lacksPods(site);
   if (isWell && shown.hasProblem) yield "a problem, but nothing differs";
   const isAtFault = (name: string) =>

@@ -74,6 +74,8 @@ export class Receiver extends AsyncDisposableStack {
     const rights = machine === "first" ? ["--namespace", NAMESPACE, ...hosts] : ["--second"];
     const invite = ["invite", site, ...rights, "--address", this.#address, "-o", "json", ...flags];
     const { token } = JSON.parse(await this.#succeed(invite));
+    // A single receiver polls for invitations.
+    await this.#time.sleep(1000);
     await this.#succeed(["join", token, "--dir", this.#folder.at(`${site}-${machine}`)]);
   }
 

@@ -71,6 +71,14 @@ export class Truth {
     return new Set(machines.map((one) => one.isRunning && loadedText(site, one.folder))).size > 1;
   }
 
+  /** Whether the site's machines all run, with valid files that would send its calls elsewhere. */
+  hasRivalFiles(site: SiteName): boolean {
+    const { machines } = this.state.get(site)!;
+    if (machines.some(({ isRunning, folder }) => !isRunning || folder.flaw)) return false;
+    const callsOf = ({ folder }: Machine) => wantedCalls(servicesOf(site, folder), site, "ready");
+    return new Set(machines.map((one) => JSON.stringify([...callsOf(one)]))).size > 1;
+  }
+
   /** Whether the site is offline, and has left without its present folder in effect. */
   hasLeftUnconfirmed(site: SiteName): boolean {
     if (!this.isOffline(site)) return false;
