@@ -283,4 +283,16 @@ export const TLS_CASES: Readonly<Record<string, FixedCase>> = {
     ],
     expected: { owners: ["a"], encrypted: [8001, 9000] },
   },
+  "a member leaves alone the TLS rule that has yet to follow its entry to the heir": {
+    mode: "merge",
+    hasTls: true,
+    events: [
+      { do: "join", site: "a", rule: 1 },
+      { do: "join", site: "d", rule: 1 },
+      { do: "join", site: "b" },
+      { do: "edit", site: "a", rule: 0 },
+      { do: "forget", site: "a", refusing: "DestinationRule" },
+    ],
+    expected: { owners: ["d"], encrypted: [9000] },
+  },
 };

@@ -20,11 +20,13 @@ import { type FactsOfSite, readSites, REPLICA_POLICY } from "./offers.ts";
 export interface HandoverInput {
   readonly objects: ObjectIndex;
   readonly clusterDomain: string;
-  readonly siteFacts: FactsOfSite;
 }
 
 /** Returns how the owner of an entry leaves it, or undefined if no other site serves it. */
-export function departureFrom(entry: LiveObject, input: HandoverInput): Departure | undefined {
+export function departureFrom(
+  entry: LiveObject,
+  input: HandoverInput & { readonly siteFacts: FactsOfSite },
+): Departure | undefined {
   if (!isShareable(entry)) return undefined;
   const { objects, siteFacts } = input;
   const { state, owner, others } = readSites(objects, entry, siteFacts);

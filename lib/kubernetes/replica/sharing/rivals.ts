@@ -43,7 +43,7 @@ import { rulesOfAbsentMembers } from "./absent_members.ts";
 import { marksOfKeptEntries } from "./kept_copies.ts";
 import { claimMarksOf, markOfLive, marksOfGenerated, marksOfSent } from "./copies.ts";
 import { findCopyHeirs, type HeirInput, offeringOf } from "./copy_heirs.ts";
-import { hostsOfRule } from "./handover.ts";
+import { hostsOfRule, unfinishedHandovers } from "./handover.ts";
 import { findInheritedTls } from "./inherited_tls.ts";
 import { findBrokenRoutes, foreignObject, isWrittenRule } from "./lost_objects.ts";
 import { joinOffersOf, withoutYieldingEntries } from "./mutual_waits.ts";
@@ -229,13 +229,14 @@ export class SourceRivals implements Rivals {
   }
 
   /**
-   * Returns disconnected sources' rules for what they have lost. Connected ones remove their own.
+   * Returns disconnected sources' rules for what they have lost. Connected ones remove their own. A
+   * rule that has yet to follow its entry to a new owner is not lost.
    */
   #rulesOfAbsentLosers(
     staying: readonly LiveObject[],
     removed: ReadonlySet<LiveObject>,
     { writes }: ClusterPlan,
-    { objects, owner }: PlanInput,
+    { objects, owner, clusterDomain }: PlanInput,
   ): LiveObject[] {
     const { sites } = this.#options;
     if (!sites.hasOffers) return [];
@@ -248,7 +249,9 @@ export class SourceRivals implements Rivals {
     const outlooks = [{ objects }, { objects, deleted: removed, updates: updatesOf(writes) }];
     return absent.flatMap((site) => {
       const offering = offeringOf(site, sites);
-      return [...objects.ownedBy(ownerLabel(site))].filter(isWrittenRule)
+      const rules = [...objects.ownedBy(ownerLabel(site))].filter(isWrittenRule);
+      const passing = unfinishedHandovers(rules, { objects, clusterDomain });
+      return rules.filter((rule) => !passing.has(rule))
         .filter((rule) => !outlooks.some((outlook) => mayHaveRule(offering, rule, outlook)));
     });
   }
