@@ -1,6 +1,7 @@
 /**
- * A sink whose filters pass an entry, but not the rule that encrypts it, does not get that entry.
- * The sink still acknowledges all that it gets, so only the sender can tell what is missing.
+ * A sink whose filters pass an entry, but not the rule that encrypts it, gets that entry without
+ * endpoints. The sink still acknowledges all that it gets, so only the sender can tell what is
+ * missing.
  */
 import { kindByName } from "../../base/model/kind.ts";
 import type { Resource } from "../../base/model/resource.ts";
@@ -13,7 +14,7 @@ import { type Snapshot, sourceOf } from "../../core/snapshot/snapshot.ts";
 import { SnapshotViews } from "../../core/view/select.ts";
 
 /**
- * Maps each entry of the local files that a sink's stream goes without to the name of its rule.
+ * Maps each entry of the local files whose endpoints a sink goes without to the name of its rule.
  * `released` is the snapshot of the sink's wave.
  */
 export function withheldEntries(
@@ -28,14 +29,16 @@ export function withheldEntries(
   const rules = released.collections.get(RULE);
   if (!desired || !rules || !takes(SERVICE_ENTRY) || (takes(RULE) && !select)) return new Map();
 
-  const isOffered = (kind: string, { name }: Resource): boolean =>
-    takes(kind) && desired.view.collections.get(kind)?.get(name) !== undefined;
-  // Without rules, an entry is left out of a view only if the filter is meant to hide it.
+  const isHidden = ({ name }: Resource): boolean =>
+    !takes(RULE) || desired.view.collections.get(RULE)?.get(name) === undefined;
+  const isEmptied = ({ name, version }: Resource): boolean =>
+    desired.view.collections.get(SERVICE_ENTRY)?.get(name)?.version !== version;
+  // Without rules, a view has each entry that it selects as it is.
   const entries = new Map(released.collections.entries().filter(([kind]) => kind !== RULE));
   const bare = { ...released, collections: entries };
   const wanted = select ? new SnapshotViews().of(select, bare) : bare;
   const lacking = Iterator.from(wanted.collections.get(SERVICE_ENTRY) ?? []).filter((entry) =>
-    !isOffered(SERVICE_ENTRY, entry) && !sourceOf(released.origins, SERVICE_ENTRY, entry.name)
+    isEmptied(entry) && !sourceOf(released.origins, SERVICE_ENTRY, entry.name)
   );
-  return findExposedEntries(lacking, rules, (one) => !isOffered(RULE, one));
+  return findExposedEntries(lacking, rules, isHidden);
 }

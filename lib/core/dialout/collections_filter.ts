@@ -1,4 +1,4 @@
-/** A sink whose `collections` lack DestinationRules gets no entry that needs one for its TLS. */
+/** A sink whose `collections` lack DestinationRules gets no endpoints that need one for their TLS. */
 import { kindByName } from "../../base/model/kind.ts";
 import { RULE } from "../safety/resolve/host_changes.ts";
 import { SERVICE_ENTRY } from "../snapshot/instances.ts";

@@ -1,11 +1,11 @@
 /**
  * A filter may let a peer have a ServiceEntry, but not the DestinationRule that encrypts it. The
- * peer's proxies would call that service in plaintext, so the peer does not get the entry at all.
+ * peer's proxies would call that service in plaintext, so the entry has no endpoints for that peer.
  */
 import type { Resource } from "../../base/model/resource.ts";
 import { coveringHosts } from "../convert/analysis/visibility_index.ts";
 import { referencesOfResource } from "../safety/references.ts";
-import { findExposedEntries } from "../safety/resolve/exposed_entries.ts";
+import { findExposedEntries, lackingTls } from "../safety/resolve/exposed_entries.ts";
 import { RULE } from "../safety/resolve/host_changes.ts";
 import { HostIndex } from "../safety/resolve/host_index.ts";
 import { changesOf } from "../snapshot/changes_of.ts";
@@ -38,7 +38,7 @@ export class EntriesWithoutRules {
     this.#rules = index;
   }
 
-  /** Returns the entries that the peer may get. `rules` includes the hidden ones. */
+  /** Returns the entries as the peer may get them. `rules` includes the hidden ones. */
   keep(entries: Collection, rules: Collection): Collection {
     const { isHidden, isIgnored } = this.#filter;
     const suspects = this.#suspectsAmong(entries, rules);
@@ -46,8 +46,8 @@ export class EntriesWithoutRules {
     const meant = [...covering].filter((rule) => !isIgnored?.(rule));
     const exposed = findExposedEntries(suspects, meant, isHidden);
     const removed = this.#last ? entries.diff(this.#last.entries).removed : [];
-    const kept = (this.#last?.kept ?? entries)
-      .patch(suspects.filter(({ name }) => !exposed.has(name)), [...removed, ...exposed.keys()]);
+    const safe = suspects.map((entry) => exposed.has(entry.name) ? lackingTls(entry) : entry);
+    const kept = (this.#last?.kept ?? entries).patch(safe, removed);
     this.#last = { entries, rules, kept };
     return kept;
   }

@@ -1,7 +1,7 @@
 /**
  * Filters snapshots for peers that are restricted to certain namespaces or labels. Peers with equal
  * selections share a view. Each view is derived from the previous one, so an update takes time
- * proportional to the change. A view lacks the entries whose TLS rules its filter hides.
+ * proportional to the change. An entry whose TLS rule the filter hides has no endpoints in a view.
  */
 import { type AccessScope, scopeKey } from "../../base/model/access.ts";
 import { canonicalJson } from "../../base/util/canonical_json.ts";
@@ -93,7 +93,7 @@ export class SnapshotViews {
 interface View {
   /** The resources that pass the filter. */
   readonly selected: SnapshotParts;
-  /** Without the entries that would lack their TLS. */
+  /** Without the endpoints that would lack their TLS. */
   readonly served: Snapshot;
 }
 
@@ -167,14 +167,13 @@ class SelectViews {
     return { selected, served: same ?? withId(parts) };
   }
 
-  /** A service's record stays, because nothing is served for one without its entry. */
   #withSafeEntries(parts: SnapshotParts, rules: Collection | undefined): SnapshotParts {
     const entries = parts.collections.get(SERVICE_ENTRY);
     if (!this.#safeEntries || !entries || !rules || rules === parts.collections.get(RULE)) {
       return parts;
     }
     const kept = this.#safeEntries.keep(entries, rules);
-    if (kept.size === entries.size) return parts;
+    if (kept.version === entries.version) return parts;
     return { ...parts, collections: new Map(parts.collections).set(SERVICE_ENTRY, kept) };
   }
 }

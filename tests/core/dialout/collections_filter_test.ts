@@ -1,6 +1,7 @@
 import { assertEquals, assertStrictEquals } from "@std/assert";
 import { kindByName } from "../../../lib/base/model/kind.ts";
 import { CollectionsFilter } from "../../../lib/core/dialout/collections_filter.ts";
+import { lackingTls } from "../../../lib/core/safety/resolve/exposed_entries.ts";
 import { collectionsOf, convert, entry, HOST, rule } from "../safety/resolve/tls_objects.ts";
 import { snapshotOf } from "../snapshot/snapshots.ts";
 
@@ -13,14 +14,16 @@ const PLAIN = convert("ServiceEntry", "plain", {
 
 const viewOf = (collections) => ({ ...snapshotOf({}), collections });
 
-Deno.test("collections filter: a sink gets an entry only while it needs no TLS rule", () => {
+Deno.test("collections filter: a sink gets an entry's endpoints only while it needs no TLS rule", () => {
   const filter = new CollectionsFilter();
   const namesFor = (rules, ...entries) => {
     const view = viewOf(new Map([...collectionsOf(entries), ...rules]));
-    return Array.from(
-      filter.apply(view, [ENTRIES]).collections.get("ServiceEntry"),
-      (one) => one.name,
-    );
+    const kept = filter.apply(view, [ENTRIES]).collections.get("ServiceEntry");
+    const sent = [...view.collections.get("ServiceEntry")];
+    const hasForm = (form) => (one) => kept.get(one.name).version === form(one).version;
+    const whole = sent.filter(hasForm((one) => one));
+    assertEquals(whole.length + sent.filter(hasForm(lackingTls)).length, kept.size);
+    return whole.map(({ name }) => name);
   };
   const on80 = collectionsOf([rule("pay", HOST, [80])]);
   assertEquals(namesFor(on80, entry([80]), PLAIN), ["shop/plain"]);

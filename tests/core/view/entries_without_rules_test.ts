@@ -2,6 +2,7 @@ import { assertEquals, assertNotEquals, assertStrictEquals } from "@std/assert";
 import fc from "../../fast_check.ts";
 import { convertManifest } from "../../../lib/core/convert/manifest/manifest.ts";
 import { findExposedEntries } from "../../../lib/core/safety/resolve/exposed_entries.ts";
+import { decodeObject } from "../../../lib/core/snapshot/decode_object.ts";
 import { emptySnapshot, makeSnapshot } from "../../../lib/core/snapshot/snapshot.ts";
 import { SnapshotViews } from "../../../lib/core/view/select.ts";
 import { runs } from "../../scale.ts";
@@ -44,12 +45,19 @@ function snapshotOf(objects) {
 
 const namesIn = (view, kind) => Array.from(view.collections.get(kind), ({ name }) => name);
 
-function entriesFor(select, ...rules) {
-  const view = new SnapshotViews().of(select, snapshotOf([entry("a"), entry("b"), ...rules]));
-  return namesIn(view, "ServiceEntry");
+function withEndpoints(view) {
+  return [...view.collections.get("ServiceEntry")]
+    .filter((one) => decodeObject("ServiceEntry", one).spec.endpoints.length > 0)
+    .map(({ name }) => name);
 }
 
-Deno.test("entries without rules: no filter passes an entry whose TLS rule it hides", () => {
+function entriesFor(select, ...rules) {
+  const view = new SnapshotViews().of(select, snapshotOf([entry("a"), entry("b"), ...rules]));
+  assertEquals(namesIn(view, "ServiceEntry"), ["shop/a", "shop/b"]);
+  return withEndpoints(view);
+}
+
+Deno.test("entries without rules: an entry stays without endpoints if a filter hides its TLS rule", () => {
   const rights = (scope) => ({ namespaces: [], labels: {}, rights: scope });
   const hidden = rule("istio-system/a", "a.pay.test");
   const snapshot = snapshotOf([entry("a"), entry("b"), hidden]);
@@ -57,14 +65,14 @@ Deno.test("entries without rules: no filter passes an entry whose TLS rule it hi
   for (const select of [BY_LABEL, BY_NAMESPACE, ...filters]) {
     const view = new SnapshotViews().of(select, snapshot);
     assertEquals(
-      [namesIn(view, "ServiceEntry"), namesIn(view, "DestinationRule")],
-      [["shop/b"], []],
+      [namesIn(view, "ServiceEntry"), withEndpoints(view), namesIn(view, "DestinationRule")],
+      [["shop/a", "shop/b"], ["shop/b"], []],
     );
   }
   assertEquals(entriesFor(BY_LABEL, rule("shop/all", "*.pay.test")), []);
 });
 
-Deno.test("entries without rules: an entry stays if no hidden rule is needed for its TLS", () => {
+Deno.test("entries without rules: an entry is whole if no hidden rule is needed for its TLS", () => {
   const both = ["shop/a", "shop/b"];
   const own = rule("shop/a", "a.pay.test", WEB);
   assertEquals(entriesFor(BY_LABEL, own), both);
@@ -83,11 +91,12 @@ Deno.test("entries without rules: a rule counts only for its revision", () => {
   assertEquals(entriesFor({ ...BY_LABEL, revision: "canary" }, canary), ["shop/b"]);
 });
 
-Deno.test("entries without rules: a withheld entry does not show in the view's id", () => {
+Deno.test("entries without rules: a hidden rule shows in the view's id only by its entry", () => {
   const views = new SnapshotViews();
   const idOf = (...objects) => views.of(BY_LABEL, snapshotOf([entry("b"), ...objects])).id;
-  assertStrictEquals(idOf(entry("a"), rule("shop/a", "a.pay.test")), idOf());
-  assertNotEquals(idOf(entry("a")), idOf());
+  const emptied = idOf(entry("a"), rule("shop/a", "a.pay.test"));
+  assertStrictEquals(emptied, idOf(entry("a"), rule("shop/all", "a.pay.test")));
+  assertNotEquals(emptied, idOf(entry("a")));
 });
 
 Deno.test("entries without rules: a filter passes the rules of a stage with their entries", () => {
@@ -95,7 +104,7 @@ Deno.test("entries without rules: a filter passes the rules of a stage with thei
   const { history } = new Destination(service("a.pay.test")).edit(service("new.pay.test")).wait();
   const views = history.map(({ objects }) => new SnapshotViews().of(BY_LABEL, snapshotOf(objects)));
   assertEquals(Math.max(...views.map((view) => namesIn(view, "DestinationRule").length)), 2);
-  for (const view of views) assertEquals(namesIn(view, "ServiceEntry"), ["shop/a"]);
+  for (const view of views) assertEquals(withEndpoints(view), ["shop/a"]);
 });
 
 Deno.test("entries without rules: a view that follows changes equals one judged afresh", () => {
@@ -124,7 +133,8 @@ Deno.test("entries without rules: a view that follows changes equals one judged 
           ({ name }) => !namesIn(view, "DestinationRule").includes(name),
         );
         const expected = selected.map(({ resource }) => resource.name);
-        assertEquals(namesIn(view, "ServiceEntry"), expected.filter((name) => !exposed.has(name)));
+        assertEquals(namesIn(view, "ServiceEntry"), expected);
+        assertEquals(withEndpoints(view), expected.filter((name) => !exposed.has(name)));
       }
     }),
     runs(400),

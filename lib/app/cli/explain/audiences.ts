@@ -49,14 +49,15 @@ function ruleAudience(
     return { who, gets: false, why: `the service is only for revision ${revision}` };
   }
   const entries = new Map([[ENTRIES, snapshot.collections.get(ENTRIES)!]]);
-  const has = (select: Select, among: Snapshot = { ...snapshot, collections: entries }) =>
-    new SnapshotViews().of(select, among).collections.get(ENTRIES)!.get(key) !== undefined;
+  const versionFor = (select: Select, among: Snapshot = { ...snapshot, collections: entries }) =>
+    new SnapshotViews().of(select, among).collections.get(ENTRIES)!.get(key)?.version;
   const whole = { namespaces, labels, ...(peerRevision && { revision: peerRevision }) };
-  if (has(whole, snapshot)) return { who, gets: true };
-  if (has(whole)) {
+  const selected = versionFor(whole);
+  if (selected !== undefined) {
+    if (versionFor(whole, snapshot) === selected) return { who, gets: true };
     return { who, gets: false, why: "the DestinationRule with its TLS is not selected" };
   }
-  const why = has({ namespaces, labels: {} })
+  const why = versionFor({ namespaces, labels: {} }) !== undefined
     ? `the service does not have all of the labels ${pairs(labels)}`
     : `the service's namespace does not match ${namespaces.join(", ")}`;
   return { who, gets: false, why };
