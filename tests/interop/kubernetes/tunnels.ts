@@ -206,6 +206,33 @@ const QUICK: Scenarios = {
 };
 
 const SLOW: Scenarios = {
+  async "tunnels: a host keeps its entry while it passes to another site"(s) {
+    const world = await TunnelWorld.create(s);
+    const one = await world.pod(1);
+    const paths = { config: one, tunnel: one };
+    const a = await world.site("a", paths, [await world.service("pay", "a")]);
+    await world.serves(one, "pay", "a@1");
+    const b = await world.site("b", paths, [await world.service("pay", "b")]);
+    await shows(b, /"conflict"/);
+    const { uid } = (await s.entry("pay")).metadata;
+    await a.edit({ services: [] });
+    await world.serves(one, "pay", "b@1");
+    assertEquals((await s.entry("pay")).metadata.uid, uid);
+
+    const renamed = { ...await world.service("till", "c"), hosts: [s.host("pay")] };
+    await a.edit({ services: [renamed] });
+    await shows(a, /"conflict"/);
+    const writes = await s.writesDuring(async () => {
+      await b.edit({ services: [] });
+      await world.serves(one, "till", "c@1");
+      await a.synced();
+    });
+    assertEquals(
+      writes.filter((write) => /^(patch till|delete pay)$/.test(write))[0],
+      "patch till",
+    );
+  },
+
   async "tunnels: a replica that is cut off from the API server serves until the endpoints move"(
     s,
   ) {
