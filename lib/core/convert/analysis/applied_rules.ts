@@ -56,7 +56,7 @@ export function appliedRules<Rule>(call: Call, lookup: RuleLookup<Rule>): Rule[]
 /** The rules of the namespace and host that Istio chooses for a call. */
 export interface ChosenRules<Rule> {
   readonly applied: Rule[];
-  /** Those that are exported only to other callers. Istio may merge an applied rule into one. */
+  /** The rules that are exported only to other callers. Istio may merge an applied rule into one. */
   readonly forOthers: Rule[];
 }
 

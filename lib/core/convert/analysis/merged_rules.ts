@@ -6,7 +6,7 @@
 import type { ChosenRules } from "./applied_rules.ts";
 import type { Facts } from "./facts.ts";
 
-/** What the workloads that no rule selects may get. */
+/** One result of Istio's merge, for the workloads that no rule selects. */
 export interface Outcome {
   /** A merged rule has the name of the one that gave it its `trafficPolicy`. */
   readonly rule: Facts | undefined;

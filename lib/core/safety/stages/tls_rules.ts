@@ -56,20 +56,26 @@ export function withTlsOf(
   const union = new Union(own, theirs, objects, options);
   const { filters = [] } = options;
   const inUse = declaredIn(others);
-  for (const host of new Set([...before, ...theirs.all].map(({ host }) => host))) {
-    const rules = [...own.covering(host), ...theirs.covering(host)];
-    // A proxy may still have an entry that neither version has, in the namespace of any rule.
-    const callers = [...new Set(rules.map(({ namespace }) => namespace))]
-      .flatMap((namespace) => callersOf(host, { namespace, exportTo: [] }, rules, filters));
-    for (const caller of callers) {
-      // A wildcard encrypts nothing for a host that has no entry beside it.
-      const applied = theirs.appliedTo(caller).filter((one) =>
-        one.host === host || inUse.has(host)
-      );
-      for (const rule of applied) if (rule.hasTls) union.include(rule, caller);
-    }
+  const callers = [...new Set([...before, ...theirs.all].map(({ host }) => host))].flatMap(
+    (host) => {
+      const rules = [...own.covering(host), ...theirs.covering(host)];
+      // A proxy may still have an entry that neither version has, in the namespace of any rule.
+      return [...new Set(rules.map(({ namespace }) => namespace))]
+        .flatMap((namespace) => callersOf(host, { namespace, exportTo: [] }, rules, filters));
+    },
+  );
+  for (const caller of callers) {
+    // A wildcard encrypts nothing for a host that has no entry beside it.
+    const applied = theirs.appliedTo(caller)
+      .filter(({ host }) => host === caller.host || inUse.has(caller.host));
+    for (const rule of applied) if (rule.hasTls) union.include(rule, caller);
   }
   if (own.all.every((rule) => before.has(rule))) return objects;
+  // A selective rule that has been added may hide one of this side's from other workloads.
+  const original = new RuleSet(before);
+  for (const caller of callers.filter((one) => own.appliedTo(one).length === 0)) {
+    for (const rule of original.appliedTo(caller)) if (rule.hasTls) union.include(rule, caller);
+  }
   const rules = own.all.map(({ origin: { resource } }) => ({ kind: RULE, resource }));
   return [...objects.filter(({ kind }) => kind !== RULE), ...rules];
 }
@@ -78,6 +84,20 @@ export function withTlsOf(
 function declaredIn(objects: readonly StagedObject[]): Set<string> {
   const hosts = decodeEntries(objects).flatMap(entryHosts);
   return new Set(hosts.flatMap((host) => [...coveringHosts(host)]));
+}
+
+/**
+ * Returns a copy of a rule for the workloads that a selective rule of their namespace hides it from.
+ * With `exportTo: ["."]`, Istio could merge the copy into the selective rule.
+ */
+function besideSelective(
+  { origin }: StagedRule,
+  hiding: StagedRule,
+  { host }: TlsCaller,
+): StagedRule {
+  const spec = { ...origin.spec, host, exportTo: [hiding.namespace] };
+  const name = temporaryName(hiding.name, [host]);
+  return readRule(encode(RULE, origin, spec, { name }).resource)[0]!;
 }
 
 class Union {
@@ -107,6 +127,8 @@ class Union {
   include(rule: StagedRule, caller: TlsCaller): void {
     const applied = this.#own.appliedTo(caller);
     if (applied.length > 0 && this.#lacking(rule, applied).length === 0) return;
+    const [hiding] = applied.length === 0 ? this.#own.chosenFor(caller) : [];
+    if (hiding && !rule.isSelective) return this.#add(besideSelective(rule, hiding, caller), []);
     const hasScope = (one: StagedRule): boolean =>
       one.namespace === rule.namespace && one.host === rule.host &&
       one.selector === rule.selector && isVisibleTo(one, caller.caller) &&

@@ -93,11 +93,17 @@ export class RuleSet<Own extends Rule = Rule> {
     return [...coveringHosts(host)].flatMap((pattern) => this.#byHost.get(pattern) ?? []);
   }
 
+  /** Istio chooses a namespace and host before it reads selectors, so these may all be for others. */
+  chosenFor(caller: TlsCaller): Own[] {
+    return appliedAmong(
+      caller,
+      this.covering(caller.host).filter(({ labels }) => caller.view(labels)),
+    );
+  }
+
   appliedTo(caller: TlsCaller): Own[] {
-    const candidates = this.covering(caller.host)
-      .filter(({ labels }) => caller.view(labels))
+    const applied = this.chosenFor(caller)
       .filter(({ selector }) => selector === "" || selector === caller.selector);
-    const applied = appliedAmong(caller, candidates);
     const selective = applied.filter(({ isSelective }) => isSelective);
     return selective.length > 0 ? selective : applied;
   }

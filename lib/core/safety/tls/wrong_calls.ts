@@ -71,15 +71,16 @@ export function* findWrongCalls<Entry extends CalledEntry>(
       for (const caller of callersOf(host, entry, rules, filters)) {
         for (const { number: port = 0 } of entry.spec.ports ?? []) {
           const actual = next.rules.encryptionOf(caller, port);
-          const [before, after] = [served, wanted].map((one) => finderIn(one, caller, port));
+          const before = finderIn(served, caller, port);
+          const after = finderIn(wanted, caller, port);
           const ofFiles = wanted.rules.encryptionOf(caller, port);
           // A blocked entry can get a backend that neither version has for its port.
           const ofEither = ofFiles.union(served.rules.encryptionOf(caller, port));
           for (const { dialled, id } of backendsOf(entry.spec, port)) {
-            const old = before!(entry.changesOwner ? id : dialled);
+            const old = before(entry.changesOwner ? id : dialled);
             // A backend that the files keep for other callers may gain TLS for this one too.
             const gained = hasBackend(wanted, host, id) ? ofFiles : NONE;
-            const meant = after!(id)?.encryption ?? old?.encryption.union(gained) ?? ofEither;
+            const meant = after(id)?.encryption ?? old?.encryption.union(gained) ?? ofEither;
             const isPlaintext = exceeds(meant, actual);
             if (!isPlaintext && !exceeds(actual, meant)) continue;
             const isNew = old === undefined ||

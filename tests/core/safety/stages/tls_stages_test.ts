@@ -12,6 +12,7 @@ import { Destination, endpointsIn, object, PAUSE, specsOf, withLabels } from "./
 const HOST = "api.pay.test";
 const TLS = { tls: { mode: "SIMPLE" } };
 const BALANCED = { loadBalancer: { simple: "RANDOM" } };
+const EGRESS = { workloadSelector: { matchLabels: { app: "egress" } } };
 const CALLERS = ["shop", "bank", "web", "other"];
 
 /** Only the backends' port 443 expects TLS. */
@@ -74,7 +75,8 @@ function plaintextCalls(entries, rules) {
     ) {
       for (const host of hosts) {
         // Of several rules with a policy, any may be the one that Istio keeps.
-        const applied = appliedAmong({ host, service, caller }, all);
+        const applied = appliedAmong({ host, service, caller }, all)
+          .filter(({ isSelective }) => !isSelective);
         const isSafe = ({ number, targetPort }) =>
           targetPort !== 443 || (applied.length > 0 && applied.every((one) => hasTls(one, number)));
         calls.push(
@@ -126,6 +128,14 @@ const EDITS = {
   "a rule in the root namespace in place of one without TLS": [
     [entry({ target: 8080 }), rule({ trafficPolicy: BALANCED })],
     [entry(), withWildcard(HOST, "istio-system/pay")],
+  ],
+  "TLS in place of a selective rule, which hides it from that namespace's other workloads": [
+    [entry({ target: 8080 }), rule({ name: "web/egress", ...EGRESS, trafficPolicy: BALANCED })],
+    service(),
+  ],
+  "TLS in place of a selective rule that encrypts another port": [
+    [entry({ ports: [81], target: 8080 }), rule({ name: "web/egress", ports: [81], ...EGRESS })],
+    service(),
   ],
 };
 
@@ -210,7 +220,7 @@ Deno.test("TLS stages: an edit that changes no TLS has no stage", () => {
 
 Deno.test("TLS stages: a rule for some workloads does not make the others encrypt", () => {
   const general = rule({ trafficPolicy: BALANCED });
-  const gateway = rule({ name: "egress", workloadSelector: { matchLabels: { app: "egress" } } });
+  const gateway = rule({ name: "egress", ...EGRESS });
   const before = [entry({ ports: [81] }), general];
   const { history } = new Destination(before).edit([entry(), general, gateway]).wait()
     .edit(before).wait();
