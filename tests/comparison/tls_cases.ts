@@ -283,6 +283,18 @@ export const TLS_CASES: Readonly<Record<string, FixedCase>> = {
     ],
     expected: { owners: ["a"], encrypted: [8001, 9000] },
   },
+  "an heir's rule waits for its port, under another name than the last owner's": {
+    mode: "merge",
+    hasTls: true,
+    events: [
+      { do: "join", site: "c", name: "pos-c", rule: 1 },
+      { do: "join", site: "b" },
+      { do: "join", site: "a", rule: 1 },
+      { do: "edit", site: "a", port: 9900 },
+      { do: "leave", site: "c" },
+    ],
+    expected: { owners: ["a"], encrypted: [9000] },
+  },
   "a member leaves alone the TLS rule that has yet to follow its entry to the heir": {
     mode: "merge",
     hasTls: true,

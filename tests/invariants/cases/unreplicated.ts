@@ -43,6 +43,17 @@ export const UNREPLICATED_CASES: Cases = {
     { do: "refuse", kind: "DestinationRule" },
     { do: "remove", site: "a" },
   ]),
+  "the guard holds the removal of the rules of a site whose entry equals the owner's": on(
+    SEPARATE,
+    [
+      { do: "grow", site: "a" },
+      { do: "edit", site: "b", rulesName: "rules-1", hasTls: true },
+      { do: "shrink", site: "a" },
+      { do: "edit", site: "a", endpoints: { a1: "v1", a2: "v2" }, split: "all" },
+      { do: "edit", site: "b", endpoints: { a1: "v1", a2: "v2" } },
+      { do: "edit", site: "a", split: "none" },
+    ],
+  ),
   "a service in plaintext passes to a site that has it with TLS": on(SEPARATE, [
     { do: "edit", site: "a" },
     { do: "edit", site: "b", hasTls: true },

@@ -5,6 +5,7 @@
  * @module
  */
 import { isDeepStrictEqual } from "node:util";
+import { keyOf } from "../../../lib/base/model/blocks.ts";
 import type { Json } from "../../comparison/memory_api.ts";
 import type { IstioObject, ServedObject } from "../../comparison/streams.ts";
 import type { Service, SiteName, State } from "../events.ts";
@@ -53,16 +54,21 @@ export function* checkWhole(rest: Rest): Generator<Violation, void> {
 }
 
 /** Whether a rule's site has the host's entry or an identical one, and so has not lost the host. */
-function isRuleOfHolder({ setup, state }: Rest, host: Host, rule: ServedObject): boolean {
+function isRuleOfHolder(rest: Rest, host: Host, rule: ServedObject): boolean {
+  const { setup, state, history, blocks } = rest;
   if (setup.merges || rule.kind === "ServiceEntry") return false;
   const site = rule.owner as SiteName;
   if (host.entries.some(({ owner }) => owner === site)) return true;
-  const [entry, ...rules] = sentFor(state, site, host.name);
-  if (entry === undefined || !rules.some((one) => isIdentical(one, rule))) return false;
   const [ofOwner] = sentFor(state, host.entries[0]!.owner as SiteName, host.name);
-  const forms = setup.isConfined ? [entry, inOneDnsGroup(entry)] : [entry];
-  return [...host.entries, ofOwner]
-    .some((one) => one !== undefined && forms.some((form) => isIdentical(form, one)));
+  // While the guard holds a change of the rule, an earlier file of the site is in force.
+  const isHeld = blocks.get(site)?.some((one) => one.code === "held" && keyOf(one) === keyOf(rule));
+  return (isHeld ? history : [state]).some((inForce) => {
+    const [entry, ...rules] = sentFor(inForce, site, host.name);
+    if (entry === undefined || !rules.some((one) => isIdentical(one, rule))) return false;
+    const forms = setup.isConfined ? [entry, inOneDnsGroup(entry)] : [entry];
+    return [...host.entries, ofOwner]
+      .some((one) => one !== undefined && forms.some((form) => isIdentical(form, one)));
+  });
 }
 
 /** A confined site's DNS endpoints are served without their localities. */
