@@ -14,6 +14,8 @@ import { ruleOwnerOf } from "../../../sources/hosts/rules.ts";
 import { entryOf } from "../../../sources/hosts/verdict.ts";
 import { keyOf } from "../../../base/model/blocks.ts";
 import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
+import { hasTls } from "../../../core/safety/resolve/exposed_entries.ts";
+import { RULE } from "../../../core/safety/resolve/host_changes.ts";
 import { stopsServing } from "../../sink/ambient/placeholders.ts";
 import { oneSiteConflict, type SinkProblem } from "../../sink/findings.ts";
 import {
@@ -54,6 +56,7 @@ import {
 } from "./inherited_entries.ts";
 import { findLackingRule } from "./member_tls.ts";
 import { belongsTo, entriesWithHosts, hasMembers, workloadsOf } from "./members.ts";
+import { sentFor } from "./shared_tls.ts";
 import { continues, type DecidedEntry, decideEntry, type SiteInput } from "./site_verdict.ts";
 import { type ServedEntryState, SiteWorkloads } from "./site_workloads.ts";
 
@@ -407,9 +410,17 @@ export class SiteEntries {
     }
     const isRenamed = this.#oldMemberships.has(rival);
     const isAsking = !current && (isRenamed || this.#differsByTunnel(wanted, rival));
+    // The owner may return to these ports without TLS, and its entry would then select them at once.
+    if (!current && !isAsking && this.#hasTlsFor(wanted)) {
+      return { action, steps: deletesFor(served.workloads) };
+    }
     const namespace = namespaceOf((current ?? (isAsking ? rival : wanted)).name);
     const { steps } = this.#workloads.change(served, wanted, namespace);
     return { action, steps: isAsking ? asOffers(steps) : steps };
+  }
+
+  #hasTlsFor(entry: Resource): boolean {
+    return definitionOf(entry).hosts.some((host) => sentFor(RULE, host, this.#input).some(hasTls));
   }
 
   /** Whether a tunnel may be all that tells another site's entry from one with endpoint names. */
