@@ -92,12 +92,13 @@ export class Process implements AsyncDisposable {
     this.configure();
   }
 
-  /** Replaces the file, with further keys of `receive` and Istio objects, and has it reloaded. */
-  configure(keys: object = {}, manifests: readonly object[] = []): void {
+  /** Replaces the file and has it reloaded. `keys` are added to `receive`, and `top` beside it. */
+  configure(keys: object = {}, manifests: readonly object[] = [], top: object = {}): void {
     const { receive } = this.#config;
     const settings = {
       ...BASE_CONFIG,
       ...this.#config,
+      ...top,
       ...(receive && { receive: { address: ANY_PORT, ...receive, ...keys } }),
     };
     const text = [settings, ...manifests].map((one) => dump(one, { noRefs: true })).join("---\n");

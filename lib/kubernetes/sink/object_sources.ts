@@ -56,7 +56,7 @@ export class ObjectSources implements Takeovers {
 
   /** Whether an object is no longer wanted, and its source may not have it either. */
   wasRevoked(object: ObjectName): boolean {
-    return versionIn(this.#view, object) === undefined && this.#isOfRevokedSource(object);
+    return versionIn(this.#view, object) === undefined && this.isOfRevokedSource(object);
   }
 
   takeoverOf(live: readonly ObjectName[], wanted: readonly ObjectName[]): Takeover | undefined {
@@ -70,22 +70,18 @@ export class ObjectSources implements Takeovers {
     return {
       changesOwner: heirs.some((source) => !members.has(sourceLabel(source))),
       // The stages of a route would go on sending requests to a revoked source's endpoints.
-      skipsRoutes: entries.some((one) => this.#isOfRevokedSource(one)),
+      skipsRoutes: entries.some((one) => this.isOfRevokedSource(one)),
     };
   }
 
-  /** The entry of a revoked source waits for no other, unless other sources have endpoints in it. */
   mayHandOver(object: ObjectName): boolean {
     if (!HOST_KINDS.includes(object.kind)) return false;
     const wanted = versionIn(this.#view, object);
-    if (wanted !== undefined) {
-      return (this.#sourceInCluster(object) ?? wanted.source) !== wanted.source;
-    }
-    return !isEntry(object) || !this.wasRevoked(object) ||
-      this.#membersInCluster(object).length > 0;
+    return wanted === undefined ||
+      (this.#sourceInCluster(object) ?? wanted.source) !== wanted.source;
   }
 
-  #isOfRevokedSource(object: ObjectName): boolean {
+  isOfRevokedSource(object: ObjectName): boolean {
     const source = this.#sourceInCluster(object) ?? LOCAL_PART;
     return source !== LOCAL_PART && this.#isWithdrawn(source, object);
   }

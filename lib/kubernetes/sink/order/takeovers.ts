@@ -1,4 +1,4 @@
-/** What the order of writes must know if one owner writes the objects of several sources. */
+/** One owner may write the objects of several sources, so a host can change hands within its plan. */
 import type { ObjectName } from "../../../base/model/blocks.ts";
 import type { StageOptions } from "../../../core/safety/stages/running_stage.ts";
 
@@ -9,6 +9,8 @@ export type Takeover = Pick<StageOptions, "changesOwner" | "skipsRoutes">;
 export interface Takeovers {
   /** Returns undefined unless a wanted entry has another source than the live ones. */
   takeoverOf(live: readonly ObjectName[], wanted: readonly ObjectName[]): Takeover | undefined;
+  /** Whether the cluster's version of an object is from a source that may no longer have it. */
+  isOfRevokedSource(object: ObjectName): boolean;
   /** Whether the change of an object may hand its hosts over, and so depends on other sources. */
   mayHandOver(object: ObjectName): boolean;
 }

@@ -11,10 +11,12 @@ import type { Cluster } from "../live/cluster.ts";
 import { RULES } from "../findings.ts";
 import type { OwnerPlan } from "../plan/planner.ts";
 import type { StepHistory, WriteStep } from "../plan/step.ts";
+import { StepQueue } from "../write/step_queue.ts";
 import type { ReconcileOutcome, Steps } from "../write/steps.ts";
 import type { Review, StepsInput } from "../order/steps_input.ts";
 import { reviewOfStage, withHeirsOf } from "./changes.ts";
 import { blocksOfStages, ClusterStages, type StagedGroup, withStages } from "./cluster_stages.ts";
+import { withRevokedEntriesEmptied } from "./revoked_entries.ts";
 import { StalledWrites, type Work } from "./stalled_writes.ts";
 import type { Goal } from "./survey.ts";
 import type { Collections } from "../../../core/snapshot/collection.ts";
@@ -47,6 +49,7 @@ const SLICE = 15;
 
 export class StagedWork {
   readonly #clock: Cluster["clock"];
+  readonly #progress: StepHistory;
   readonly #pause: () => number;
   readonly #stages: ClusterStages;
   readonly #stalled: StalledWrites;
@@ -60,6 +63,7 @@ export class StagedWork {
     pause: () => number,
   ) {
     this.#clock = clock;
+    this.#progress = progress;
     this.#pause = pause;
     this.#stalled = new StalledWrites(progress);
     this.#stages = new ClusterStages(objects);
@@ -79,7 +83,9 @@ export class StagedWork {
   async workFor(input: WorkInput, signal: AbortSignal): Promise<Work | undefined> {
     this.#stalled.follow(() => changesOf(input));
     const work = await this.#choose(input, signal);
-    return work && this.#stalled.extend(work, input.time);
+    if (work === undefined) return undefined;
+    const queue = new StepQueue(this.#progress, input.time);
+    return withRevokedEntriesEmptied(this.#stalled.extend(work, input.time), input, queue);
   }
 
   async #choose(input: WorkInput, signal: AbortSignal): Promise<Work | undefined> {

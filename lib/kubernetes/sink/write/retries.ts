@@ -14,6 +14,8 @@ export interface Change {
   readonly target: string;
   /** Set if only the endpoints of a blocked service are written. Each list has its own attempts. */
   readonly endpoints?: readonly object[];
+  /** Set if a blocked entry only loses its backends. That has its own attempts too. */
+  readonly isEmptying?: boolean;
 }
 
 interface Attempts {
@@ -121,5 +123,7 @@ function scopeKey({ verb, kind, name }: Change): string {
 }
 
 export function attemptKey(change: Change): string {
-  return change.endpoints ? `${keyOf(change)} ${change.target}` : keyOf(change);
+  return change.endpoints || change.isEmptying
+    ? `${keyOf(change)} ${change.target}`
+    : keyOf(change);
 }
