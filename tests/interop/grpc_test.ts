@@ -2,7 +2,12 @@
 /** Tests proxyless gRPC clients in four languages, configured with only Pinnace's address. */
 import { assertEquals } from "@std/assert";
 import { eachClient, HOST, orders, share, TARGET } from "./lib/grpc_world.ts";
-import { scaled } from "../scale.ts";
+import { interopTest } from "./lib/binaries.ts";
+import { GRPC_CLIENTS, GrpcBackends, GrpcClient } from "./lib/grpc_client.ts";
+import { Pinnace } from "./lib/pinnace.ts";
+import { freePort } from "./lib/ports.ts";
+import { TempFolder } from "../core/net/tls/certificates.ts";
+import { scaled, variantsOf } from "../scale.ts";
 import { assertShare } from "./lib/shares.ts";
 
 eachClient(
@@ -119,6 +124,33 @@ eachClient(
     assertEquals(failures, []);
   },
 );
+
+const POOL = "calls every record of a single DNS endpoint";
+
+for (const name of variantsOf(POOL, GRPC_CLIENTS)) {
+  interopTest(`${name}: ${POOL}`, [name, "grpc-backend"], async () => {
+    const port = freePort();
+    await using _ = await GrpcBackends.start({
+      a: `127.0.0.2:${port}`,
+      b: `127.0.0.3:${port}`,
+      c: `127.0.0.1:${port}`,
+    });
+    await using folder = await TempFolder.create();
+    const hosts = await folder.write("hosts", "127.0.0.2 pool.test\n127.0.0.3 pool.test\n");
+    const mount = 'mount --bind "$0" /etc/hosts && exec "$@"';
+    await using pinnace = await Pinnace.start(
+      { services: [orders([`pool.test:${port}`])] },
+      { prefix: ["unshare", "--mount", "sh", "-c", mount, hosts], env: { RESOLV_MULTI: "on" } },
+    );
+    await using client = await GrpcClient.start(name, { server: pinnace.address });
+    await client.start(TARGET);
+    assertEquals(await client.settlesOn(["a", "b"]), []);
+    // The cluster changes its type in the same way when a name is left with one record.
+    await pinnace.write({ services: [orders([`localhost:${port}`])] });
+    assertEquals(await client.settlesOn(["c"]), []);
+    assertEquals((await client.stop()).failures, []);
+  });
+}
 
 eachClient(
   "exceeds the default limit of 1,024 concurrent calls",

@@ -5,6 +5,7 @@ import type { Log } from "../../base/log/log.ts";
 import type { Finding } from "../../base/model/finding.ts";
 import { monotonicClock } from "../../base/util/clock.ts";
 import { DnsCache, type NameStatus } from "../net/dns/dns_cache.ts";
+import { isOptionalLookUp, nameOfLookUp } from "../view/shared/resolve_endpoints.ts";
 import { systemLookups } from "../net/dns/shared_lookups.ts";
 import { ClientViews, type ViewKind } from "../view/client_views.ts";
 import type { ViewCache } from "../view/view_cache.ts";
@@ -45,7 +46,7 @@ export class ViewManager implements AsyncDisposable {
     this.#suggest = suggest;
     this.#findings = new FindingLog(log, { category: "view" });
     this.#dnsCache = new DnsCache({
-      resolve: (host) => systemLookups.find(host),
+      resolve: (host) => systemLookups.find(nameOfLookUp(host)),
       clock: monotonicClock,
       random: Math.random,
       onChange,
@@ -68,7 +69,8 @@ export class ViewManager implements AsyncDisposable {
     const viewFindings = [...this.views.findings()].flatMap(([kind, found]) =>
       findingsForKind(kind, this.#summarize[kind](found), this.#suggest)
     );
-    return [...viewFindings, ...dnsFindings(this.#dnsCache.failing(), this.#skippedNames)];
+    const failing = this.#dnsCache.failing().filter(([lookUp]) => !isOptionalLookUp(lookUp));
+    return [...viewFindings, ...dnsFindings(failing, this.#skippedNames)];
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -78,8 +80,13 @@ export class ViewManager implements AsyncDisposable {
 
   #updateLookups(): void {
     const names = this.views.lookUps();
-    if (names !== this.#lookUps) this.#skippedNames = this.#dnsCache.setNames(names);
+    if (names === this.#lookUps) return;
     this.#lookUps = names;
+    const { optional = [], needed = [] } = Object.groupBy(
+      names,
+      (one) => isOptionalLookUp(one) ? "optional" : "needed",
+    );
+    this.#skippedNames = this.#dnsCache.setNames([...needed, ...optional]);
   }
 
   #onViewBuilt(): void {

@@ -6,6 +6,7 @@ import { sortedMapOf } from "../../base/util/sorted_map.ts";
 import type { Addresses } from "../../base/model/service.ts";
 import type { Resource } from "../../base/model/resource.ts";
 import { XDS_TYPES, type XdsType } from "../../base/model/xds_type.ts";
+import { nameOfLookUp } from "./shared/resolve_endpoints.ts";
 import type { ViewFinding } from "./translator.ts";
 import type { Catalogue, ServedService } from "./served_service.ts";
 import type { ViewBuilder } from "./view_builder.ts";
@@ -59,6 +60,6 @@ export function shareOf(
   return {
     resources,
     findings: whole.findings.filter((finding) => finding.key === key),
-    lookUps: [...alone.lookUps].sort(),
+    lookUps: [...new Set(alone.lookUps.values().map(nameOfLookUp))].sort(),
   };
 }

@@ -16,6 +16,7 @@ import {
   SERVICES_ANY_TYPE,
   type Snapshot,
 } from "../../../lib/core/snapshot/snapshot.ts";
+import { nameOfLookUp } from "../../../lib/core/view/shared/resolve_endpoints.ts";
 import { CatalogueBuilder } from "../../../lib/core/view/catalogue.ts";
 import type { Catalogue } from "../../../lib/core/view/served_service.ts";
 import { contentHash } from "../../../lib/base/wire/hash.ts";
@@ -51,7 +52,8 @@ export function catalogueOf(world: World): Catalogue {
 }
 
 export function addressesOf({ addresses = {} }: World): Addresses {
-  return { get: (host) => Object.hasOwn(addresses, host) ? addresses[host] : undefined };
+  const byName = new Map(Object.entries(addresses));
+  return { get: (lookUp) => byName.get(nameOfLookUp(lookUp)) };
 }
 
 /** Converts a world to a snapshot. Throws if a service is invalid. */

@@ -7,6 +7,7 @@ import type { Finding } from "../../../base/model/finding.ts";
 import { runToCompletion } from "../../../base/util/run_to_completion.ts";
 import { XDS_TYPES, type XdsType } from "../../../base/model/xds_type.ts";
 import type { Snapshot } from "../../../core/snapshot/snapshot.ts";
+import { nameOfLookUp } from "../../../core/view/shared/resolve_endpoints.ts";
 import { CatalogueBuilder } from "../../../core/view/catalogue.ts";
 import type { ViewKind } from "../../../core/view/client_views.ts";
 import { NO_ADDRESSES } from "../../../core/view/translator.ts";
@@ -131,7 +132,7 @@ async function viewOf(
   const builder = VIEW_BUILDERS[as]();
   const make = (addresses: Addresses) => runToCompletion(builder.buildSteps(catalogue, addresses));
   const unresolved = make(NO_ADDRESSES);
-  const { lookUps } = unresolved;
+  const lookUps = new Set(unresolved.lookUps.values().map(nameOfLookUp));
   if (lookUps.size === 0) return { view: unresolved, notes: [] };
   if (!resolve) {
     const names = listFirst([...lookUps].sort(), MAX_LISTED);
@@ -147,7 +148,7 @@ async function viewOf(
   try {
     const { addresses, failures } = await resolveNames(lookUps, { lookup, signal, onNext });
     const notes = Array.from(failures, ([name, why]) => `warning: cannot resolve ${name}: ${why}`);
-    return { view: make(addresses), notes };
+    return { view: make({ get: (lookUp) => addresses.get(nameOfLookUp(lookUp)) }), notes };
   } finally {
     await progress.clear();
   }

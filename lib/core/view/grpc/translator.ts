@@ -17,9 +17,10 @@ import {
 } from "../translator.ts";
 import type { ServedService } from "../served_service.ts";
 import { resolveDomains } from "../shared/domains.ts";
-import { isIpAddress, resolveEndpoints } from "../shared/resolve_endpoints.ts";
+import { isIpAddress, optionalLookUp, resolveEndpoints } from "../shared/resolve_endpoints.ts";
 import { clusterName, protocolClass } from "../shared/names.ts";
 import {
+  type EndpointAddress,
   type EndpointGroup,
   groupEndpoints,
   type WeightedEndpoint,
@@ -148,14 +149,31 @@ class GrpcService {
     const declared = groupEndpoints(service, port, sockets);
     this.#findings.repeated(declared.repeated);
     const only = onlyEndpoint(declared.groups);
-    if (only !== undefined && !only.draining && isDnsName(only)) {
+    const isOneName = only !== undefined && !only.draining && isDnsName(only);
+    const records = isOneName ? this.#severalRecords(service, only.place) : undefined;
+    if (isOneName && records === undefined) {
       if (!this.#endpointsOnly) this.#clusters.push(dnsCluster(name, only.place, policy));
       return;
     }
-    const resolved = resolveEndpoints(sockets, this.#addresses, this.#lookUps);
+    const resolved = records
+      ? resolveEndpoints(sockets, { get: () => records }, new Set())
+      : resolveEndpoints(sockets, this.#addresses, this.#lookUps);
     const placement = resolved === sockets ? declared : groupEndpoints(service, port, resolved);
     if (placement.drainIgnored) this.#findings.drainIgnored();
     this.#edsCluster(name, placement.groups, policy);
+  }
+
+  /**
+   * A client that resolves a name itself calls only one of its records. One address of each family is
+   * probably one machine. https://github.com/grpc/proposal/blob/master/A37-xds-aggregate-and-logical-dns-clusters.md
+   */
+  #severalRecords({ resolution }: Service, place: EndpointAddress): readonly string[] | undefined {
+    if (resolution === "DNS_ROUND_ROBIN" || place.kind !== "socket") return undefined;
+    const lookUp = optionalLookUp(place.address);
+    this.#lookUps.add(lookUp);
+    const records = this.#addresses.get(lookUp) ?? [];
+    const families = new Set(records.map((address) => address.includes(":")));
+    return records.length > families.size ? records : undefined;
   }
 
   #edsCluster(name: string, groups: readonly EndpointGroup[], policy?: ClusterPolicy): void {

@@ -15,6 +15,21 @@ export function isDottedQuad(text: string): boolean {
 const OCTET = "(?:25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])";
 const DOTTED_QUAD = new RegExp(`^${OCTET}(?:\\.${OCTET}){3}$`);
 
+const OPTIONAL = "?";
+
+/** Returns the item of `lookUps` for a name that clients can resolve too, so that it may fail. */
+export function optionalLookUp(name: string): string {
+  return OPTIONAL + name;
+}
+
+export function isOptionalLookUp(lookUp: string): boolean {
+  return lookUp.startsWith(OPTIONAL);
+}
+
+export function nameOfLookUp(lookUp: string): string {
+  return isOptionalLookUp(lookUp) ? lookUp.slice(OPTIONAL.length) : lookUp;
+}
+
 /**
  * Replaces each DNS endpoint with its current addresses, and adds its name to `lookUps`. Returns
  * `endpoints` itself if there is none.

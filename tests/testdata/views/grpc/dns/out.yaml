@@ -19,6 +19,26 @@ listeners:
       - name: envoy.filters.http.router
         typedConfig:
           router: true
+  dual.example.com:
+    rds:
+      configSource:
+        ads: {}
+        resourceApiVersion: V3
+      routeConfigName: dual.example.com:443
+    httpFilters:
+      - name: envoy.filters.http.router
+        typedConfig:
+          router: true
+  dual.example.com:443:
+    rds:
+      configSource:
+        ads: {}
+        resourceApiVersion: V3
+      routeConfigName: dual.example.com:443
+    httpFilters:
+      - name: envoy.filters.http.router
+        typedConfig:
+          router: true
   it:
     rds:
       configSource:
@@ -99,6 +119,26 @@ listeners:
       - name: envoy.filters.http.router
         typedConfig:
           router: true
+  pool.example.com:
+    rds:
+      configSource:
+        ads: {}
+        resourceApiVersion: V3
+      routeConfigName: pool.example.com:443
+    httpFilters:
+      - name: envoy.filters.http.router
+        typedConfig:
+          router: true
+  pool.example.com:443:
+    rds:
+      configSource:
+        ads: {}
+        resourceApiVersion: V3
+      routeConfigName: pool.example.com:443
+    httpFilters:
+      - name: envoy.filters.http.router
+        typedConfig:
+          router: true
   several.example.com:
     rds:
       configSource:
@@ -119,6 +159,26 @@ listeners:
       - name: envoy.filters.http.router
         typedConfig:
           router: true
+  turn.example.com:
+    rds:
+      configSource:
+        ads: {}
+        resourceApiVersion: V3
+      routeConfigName: turn.example.com:443
+    httpFilters:
+      - name: envoy.filters.http.router
+        typedConfig:
+          router: true
+  turn.example.com:443:
+    rds:
+      configSource:
+        ads: {}
+        resourceApiVersion: V3
+      routeConfigName: turn.example.com:443
+    httpFilters:
+      - name: envoy.filters.http.router
+        typedConfig:
+          router: true
 routes:
   draining.example.com:443:
     name: draining.example.com:443
@@ -131,6 +191,17 @@ routes:
               prefix: /
             route:
               cluster: outbound|443||draining.example.com
+  dual.example.com:443:
+    name: dual.example.com:443
+    virtualHosts:
+      - name: dual.example.com:443
+        domains:
+          - '*'
+        routes:
+          - match:
+              prefix: /
+            route:
+              cluster: outbound|443||dual.example.com
   itself.example.com:443:
     name: itself.example.com:443
     virtualHosts:
@@ -164,6 +235,17 @@ routes:
               prefix: /
             route:
               cluster: outbound|443||other.example.com
+  pool.example.com:443:
+    name: pool.example.com:443
+    virtualHosts:
+      - name: pool.example.com:443
+        domains:
+          - '*'
+        routes:
+          - match:
+              prefix: /
+            route:
+              cluster: outbound|443||pool.example.com
   several.example.com:443:
     name: several.example.com:443
     virtualHosts:
@@ -175,6 +257,17 @@ routes:
               prefix: /
             route:
               cluster: outbound|443||several.example.com
+  turn.example.com:443:
+    name: turn.example.com:443
+    virtualHosts:
+      - name: turn.example.com:443
+        domains:
+          - '*'
+        routes:
+          - match:
+              prefix: /
+            route:
+              cluster: outbound|443||turn.example.com
 clusters:
   outbound|443||draining.example.com:
     name: outbound|443||draining.example.com
@@ -187,6 +280,25 @@ clusters:
             value: 4294967295
     loadAssignment:
       clusterName: outbound|443||draining.example.com
+      endpoints:
+        - lbEndpoints:
+            - endpoint:
+                address:
+                  socketAddress:
+                    address: a.example.com
+                    portValue: 443
+    typedExtensionProtocolOptions: {}
+  outbound|443||dual.example.com:
+    name: outbound|443||dual.example.com
+    type: LOGICAL_DNS
+    lbPolicy: ROUND_ROBIN
+    circuitBreakers:
+      thresholds:
+        - priority: DEFAULT
+          maxRequests:
+            value: 4294967295
+    loadAssignment:
+      clusterName: outbound|443||dual.example.com
       endpoints:
         - lbEndpoints:
             - endpoint:
@@ -252,6 +364,20 @@ clusters:
                     address: other.example.com
                     portValue: 8443
     typedExtensionProtocolOptions: {}
+  outbound|443||pool.example.com:
+    name: outbound|443||pool.example.com
+    type: EDS
+    edsClusterConfig:
+      edsConfig:
+        ads: {}
+        resourceApiVersion: V3
+    lbPolicy: ROUND_ROBIN
+    circuitBreakers:
+      thresholds:
+        - priority: DEFAULT
+          maxRequests:
+            value: 4294967295
+    typedExtensionProtocolOptions: {}
   outbound|443||several.example.com:
     name: outbound|443||several.example.com
     type: EDS
@@ -266,7 +392,47 @@ clusters:
           maxRequests:
             value: 4294967295
     typedExtensionProtocolOptions: {}
+  outbound|443||turn.example.com:
+    name: outbound|443||turn.example.com
+    type: LOGICAL_DNS
+    lbPolicy: ROUND_ROBIN
+    circuitBreakers:
+      thresholds:
+        - priority: DEFAULT
+          maxRequests:
+            value: 4294967295
+    loadAssignment:
+      clusterName: outbound|443||turn.example.com
+      endpoints:
+        - lbEndpoints:
+            - endpoint:
+                address:
+                  socketAddress:
+                    address: b.example.com
+                    portValue: 443
+    typedExtensionProtocolOptions: {}
 endpoints:
+  outbound|443||pool.example.com:
+    clusterName: outbound|443||pool.example.com
+    endpoints:
+      - locality: {}
+        lbEndpoints:
+          - endpoint:
+              address:
+                socketAddress:
+                  address: 192.0.2.1
+                  portValue: 443
+            loadBalancingWeight:
+              value: 1
+          - endpoint:
+              address:
+                socketAddress:
+                  address: 192.0.2.2
+                  portValue: 443
+            loadBalancingWeight:
+              value: 1
+        loadBalancingWeight:
+          value: 2
   outbound|443||several.example.com:
     clusterName: outbound|443||several.example.com
     endpoints:
@@ -303,6 +469,11 @@ endpoints:
         loadBalancingWeight:
           value: 4
 lookUps:
+  - ?a.example.com
+  - ?b.example.com
+  - ?itself.example.com
+  - ?one.internal.example.com
+  - ?other.example.com
   - a.example.com
   - b.example.com
   - unknown.example.com

@@ -102,6 +102,9 @@ clusters:
                     portValue: 443
     typedExtensionProtocolOptions: {}
 endpoints: {}
+lookUps:
+  - ?api.example.com
+  - ?www.example.org
 findings:
   - key: default/all
     rule: view/grpc-wildcard-host
