@@ -30,6 +30,7 @@ export interface Preview extends FleetGate {
 export interface Displays {
   readonly status: string;
   readonly hasProblem: boolean;
+  readonly isStandby: boolean;
   /** The services that the status marks. */
   readonly needAttention: readonly string[];
   /** The titles of the page's alerts. */
@@ -69,12 +70,13 @@ export async function fleetProblems(deployment: Deployment): Promise<Map<SiteNam
 export async function displays({ time }: Deployment, instance: Process): Promise<Displays> {
   const { ended, stdout, stderr } = await runCommand(time, ["status", ...instance.adminFlags]);
   if (!ended!.success) throw new Error(`pinnace status has failed:\n${stderr}`);
-  const { services } = JSON.parse(await instance.admin("GET", "/api/v1/status"));
+  const { services, sinks } = JSON.parse(await instance.admin("GET", "/api/v1/status"));
   const page = await instance.admin("GET", "/ui/");
   const cards = page.matchAll(/<article class="alert (?:bad|warn)">.*?<h3>(.*?)<\/h3>/gs);
   return {
     status: stdout,
     hasProblem: !stdout.includes("no known problem"),
+    isStandby: sinks.some(({ links }: Json) => links.some((one: Json) => one.isStandby)),
     needAttention: services.listed.filter((one: Json) => one.needsAttention)
       .map(({ name }: Json) => name.split("/")[1]),
     alerts: Array.from(cards, ([, title]) => title!),

@@ -18,6 +18,11 @@ export type Calls = ReadonlyMap<string, string>;
 /** The ports of a Kubernetes Service, by number. */
 export const POD_PORTS: Readonly<Record<number, string>> = { 80: "http", 81: "http-more" };
 
+/** The port of the Service to which a gateway's route leads. */
+export const GATEWAY_PORT = 80;
+
+export const POD_LABELS = { version: "pod" };
+
 /** The host that sites share. Each site's files only divide that site's part of its calls. */
 const SHARED_HOST = hostOf("pos");
 
@@ -34,6 +39,15 @@ export function wantedCalls(services: readonly Declared[], site: SiteName, pods:
     calls.set(`${hostOf(name + MACHINES)}:${port}`, describe(wantedShares(service, false)));
   }
   return calls;
+}
+
+/** Returns where the calls through the application's gateway go. */
+export function gatewayCalls(objects: readonly IstioObject[], site: SiteName, pods: Pods): string {
+  return describe(meshOf(objects, site, pods).call(gatewayHostOf(site), GATEWAY_PORT));
+}
+
+export function gatewayHostOf(site: SiteName): string {
+  return `${site}.example.org`;
 }
 
 /** Returns the name of the service that a key of {@link Calls} belongs to. */
@@ -55,7 +69,7 @@ function wantedShares(service: Declared, hasPods: boolean): Shares {
 
 /** Returns the calls to those hosts and ports for which a machine of the site is served. */
 export function servedCalls(objects: readonly IstioObject[], site: SiteName, pods: Pods): Calls {
-  const mesh = new Mesh(objects, new Map([[hostOf(nameOf(site, "orders")), pods]]));
+  const mesh = meshOf(objects, site, pods);
   const isOwn = ([target]: Shares[number]) => siteOfAddress(target) === site;
   const calls = new Map<string, string>();
   for (const { spec } of mesh.all("ServiceEntry")) {
@@ -71,7 +85,11 @@ export function servedCalls(objects: readonly IstioObject[], site: SiteName, pod
   return calls;
 }
 
-/** Routes a sidecar's HTTP request as istiod would have it do. */
+function meshOf(objects: readonly IstioObject[], site: SiteName, pods: Pods): Mesh {
+  return new Mesh(objects, new Map([[hostOf(nameOf(site, "orders")), pods]]));
+}
+
+/** Routes a proxy's HTTP request as istiod would have it do. */
 class Mesh {
   constructor(
     readonly objects: readonly IstioObject[],
@@ -116,7 +134,8 @@ class Mesh {
         one.weight || 1,
       ]);
     });
-    return divide(pods === "ready" && subset === undefined ? [...machines, ["pods", 1]] : machines);
+    const hasPod = pods === "ready" && hasLabels({ labels: POD_LABELS }, labels);
+    return divide(hasPod ? [...machines, ["pods", 1]] : machines);
   }
 }
 

@@ -18,6 +18,13 @@ export const CASES: Readonly<Record<string, Case>> = {
     route: "unreplicated",
     events: [{ do: "edit", site: "ams", flaw: "unlisted" }],
   },
+  "a gateway's route leads to a subset of the pods at a share of 0": {
+    route: "edge",
+    events: [
+      { do: "edit", site: "ams", toCluster: 0 },
+      { do: "deploy", site: "ams", gateway: "subset" },
+    ],
+  },
   "a site is switched off, and another one changes": {
     route: "replica",
     events: [{ do: "stop", site: "fra" }, { do: "edit", site: "ams", port: 81 }],

@@ -58,9 +58,13 @@ export function* checkFleetWait(truth: Truth, gate: FleetGate): Faults {
 /** The preview was made before the merge, and assumes that every site fetches its folder. */
 export function* checkPreview(truth: Truth, gate: Preview): Faults {
   if (!truth.sites.every((site) => truth.hasFetched(site))) return;
-  const isForeseeable = (site: SiteName, service: string) =>
-    service !== nameOf(site, "orders") || truth.state.get(site)!.pods === "absent" ||
-    !gate.unknown.get(site)?.includes("cluster");
+  const isForeseeable = (site: SiteName, service: string) => {
+    const { pods, folder } = truth.state.get(site)!;
+    const dependsOnCluster = service === nameOf(site, "orders")
+      ? pods !== "absent"
+      : service === nameOf(site, "extra") && folder.flaw === "denied";
+    return !dependsOnCluster || !gate.unknown.get(site)?.includes("cluster");
+  };
   yield* checkSites(truth, gate, {
     mustFail: (site) => truth.ofSite(site).keys().some((one) => isForeseeable(site, one)),
     mayFail: (site) => truth.ofSite(site).size > 0,
@@ -92,8 +96,12 @@ export function* checkEdgeDisplays(
 ): Faults {
   const differences = truth.ofMachine(site, machine);
   yield* checkPage(shown);
-  if (differences.size > 0 && !shown.hasProblem) yield "no problem, but calls differ";
+  // The receiver tells only the active machine what it blocks.
+  if (differences.size > 0 && !shown.hasProblem && !shown.isStandby) {
+    yield "no problem, but calls differ";
+  }
   if (truth.hasRivalFiles(site) && !shown.hasProblem) yield "no problem, but failover is off";
+  if (truth.hasCrashed(site)) return;
   const isWell = differences.size === 0 && !truth.lacksStandby(site) && !truth.lacksPods(site);
   if (isWell && shown.hasProblem) yield "a problem, but nothing differs";
   const isAtFault = (name: string) =>
@@ -115,7 +123,7 @@ export function* checkReceiverDisplays(
     const differs = machines.some((one) => truth.ofMachine(site, one).size > 0);
     const isWrong = differs || truth.isOffline(site) || truth.lacksStandby(site);
     if (differs && !listed.has(site)) yield "fleet has no problem, but calls differ";
-    if (!isWrong && !truth.lacksPods(site) && listed.has(site)) {
+    if (!isWrong && !truth.lacksPods(site) && !truth.hasCrashed(site) && listed.has(site)) {
       yield "fleet has a problem, but nothing differs";
     }
   }

@@ -5,27 +5,26 @@
  * @module
  */
 import { seeded } from "../chaos/random.mjs";
+import type { BackEnd } from "../comparison/back_end.ts";
 import { type Cluster, ClusterWriter, memoryCluster } from "../comparison/cluster_writer.ts";
 import { KINDS } from "../comparison/events.ts";
-import type { Json } from "../comparison/memory_api.ts";
-import { setPod } from "../comparison/pods.ts";
 import { prepareThread, Process } from "../comparison/process.ts";
 import { IstiodReader } from "../comparison/readers.ts";
 import { Simulation } from "../comparison/simulation.ts";
 import type { ServedObject } from "../comparison/streams.ts";
 import { stub } from "../stub.ts";
-import { POD_PORTS } from "./calls.ts";
+import { Application } from "./application.ts";
+import { answerChecks } from "./backends.ts";
 import { dialInMemory } from "./dial.ts";
 import {
   type Folder,
   hasReceiver,
   type Machine,
-  type Pods,
   type Setup,
   type SiteName,
   type State,
 } from "./events.ts";
-import { filesOf, nameOf, NAMESPACE, SERVICES_FILE, UNLISTED_FILE } from "./files.ts";
+import { DENIED_SUFFIX, filesOf, SERVICES_FILE, UNLISTED_FILE } from "./files.ts";
 import { Receiver, sourceOf } from "./receiver.ts";
 
 /** In milliseconds. The manual gives a block 30 s to end, and a takeover less. */
@@ -33,8 +32,6 @@ const REACTION_TIME = 31_000;
 /** Longer than a pause between two stages, in milliseconds. */
 const QUIET_PERIOD = 16_000;
 const MAX_UNREST = 300_000;
-
-const SERVICES = `/api/v1/namespaces/${NAMESPACE}/services`;
 
 interface Edge {
   readonly site: SiteName;
@@ -55,7 +52,8 @@ export class Deployment extends AsyncDisposableStack {
   readonly #cluster: Cluster = memoryCluster();
   /** By the names of the site and the machine. */
   readonly #edges = new Map<string, Edge>();
-  readonly #pods = new Map<SiteName, Pods>();
+  readonly #application = new Application(this.#cluster);
+  #state: State = new Map();
   #destination!: { objects(): Promise<ServedObject[]> };
   #writes = 0;
 
@@ -65,6 +63,7 @@ export class Deployment extends AsyncDisposableStack {
     this.use(prepareThread());
     // A command's request would otherwise time out on a busy machine.
     this.use(stub(AbortSignal, "timeout", timeoutOnClock));
+    this.use(answerChecks((site) => !this.#state.get(site)?.hasCrashed));
     this.receiver = hasReceiver(setup.route) ? new Receiver(this.time) : undefined;
     // The receiver has chosen its port. From here on, chance only decides the pauses between retries.
     const { below } = seeded(1);
@@ -102,8 +101,9 @@ export class Deployment extends AsyncDisposableStack {
 
   /** Makes the machines and the pods follow the state, and waits until nothing changes any more. */
   async follow(state: State): Promise<void> {
-    for (const [site, { machines, pods }] of state) {
-      if (pods !== (this.#pods.get(site) ?? "absent")) await this.#deploy(site, pods);
+    this.#state = state;
+    for (const [site, { machines, pods, gateway }] of state) {
+      await this.#application.deploy(site, pods, gateway);
       for (const one of machines) await this.#update(this.#edges.get(`${site} ${one.name}`)!, one);
     }
     await this.time.sleep(REACTION_TIME - QUIET_PERIOD);
@@ -122,20 +122,24 @@ export class Deployment extends AsyncDisposableStack {
 
   async #startReceiver(receiver: Receiver): Promise<void> {
     await receiver.start(this.#setup, this.#cluster);
-    this.#destination = receiver.backEnd;
-    receiver.backEnd.onWrite = () => this.#writes++;
+    this.#observe(receiver.backEnd);
     this.use(dialInMemory(receiver.backEnd.process, (folder) => {
       const { site, machine } = this.#edges.values().find((one) => one.process.folder === folder)!;
       return { uris: [sourceOf(site)], dnsNames: [], machine: machine!.name };
     }));
   }
 
+  #observe(destination: BackEnd | ClusterWriter): void {
+    this.#destination = destination;
+    destination.onWrite = () => this.#writes++;
+    if (destination instanceof ClusterWriter) destination.deniedText = DENIED_SUFFIX;
+  }
+
   #newProcess(site: SiteName): Process {
     const config = { instance: site, include: [SERVICES_FILE] };
     if (this.#setup.route === "edge") {
       const writer = this.use(new ClusterWriter(this.time, this.#cluster, KINDS, config));
-      this.#destination = writer;
-      writer.onWrite = () => this.#writes++;
+      this.#observe(writer);
       return writer.process;
     }
     // Nothing dials this address.
@@ -169,24 +173,6 @@ export class Deployment extends AsyncDisposableStack {
     this.#destination = { objects: () => Promise.resolve(istiod.objects) };
     process.accept(istiod);
     istiod.subscribe();
-  }
-
-  async #deploy(site: SiteName, pods: Pods): Promise<void> {
-    const name = nameOf(site, "orders");
-    const send = (request: Json) => this.#cluster.send(request, undefined as Json);
-    this.#pods.set(site, pods);
-    const ports = Object.entries(POD_PORTS).map(([port, name]) => ({ name, port: Number(port) }));
-    await setPod({ cluster: this.#cluster } as Json, name, pods === "ready", { ports });
-    if (pods === "absent") {
-      return void await send({ method: "DELETE", path: `${SERVICES}/${name}` });
-    }
-    const spec = { type: "ClusterIP", clusterIP: "10.96.0.9", ports };
-    await send({
-      method: "PATCH",
-      path: `${SERVICES}/${name}?fieldManager=kubectl`,
-      headers: { "content-type": "application/apply-patch+yaml" },
-      json: JSON.stringify({ metadata: { name }, spec }),
-    });
   }
 }
 

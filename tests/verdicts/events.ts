@@ -22,17 +22,20 @@ export interface Service {
   /** Each is the letter of a version, `b` or `g`, and a digit. */
   readonly endpoints: readonly string[];
   readonly drained: readonly string[];
+  /** Whether it has a health check. */
+  readonly isChecked: boolean;
   /** The percentage of `split` for the version `b`. */
   readonly blue?: number;
   readonly toCluster?: number;
 }
 
 /**
- * A mistake in a site's files. The first three come with a further service, which has a misspelt
- * key, is in a file that nothing includes, or is in a namespace that the site may not use. `cut`
- * loses the last service and the final newline, and `emptied` leaves only a comment.
+ * A mistake in a site's files. The first four come with a further service, which has a misspelt
+ * key, is in a file that nothing includes, is in a namespace that the site may not use, or has an
+ * address that the cluster's admission policy denies. `cut` loses the last service and the final
+ * newline, and `emptied` leaves only a comment.
  */
-export type Flaw = "misspelt" | "unlisted" | "forbidden" | "cut" | "emptied";
+export type Flaw = "misspelt" | "unlisted" | "forbidden" | "denied" | "cut" | "emptied";
 
 export interface Folder {
   readonly services: Readonly<Partial<Record<Role, Service>>>;
@@ -41,6 +44,9 @@ export interface Folder {
 
 /** The state of the Kubernetes Service that has the name of a site's `orders`. */
 export type Pods = "absent" | "unready" | "ready";
+
+/** The application's own route from a gateway to that Service, perhaps to a subset of its pods. */
+export type Gateway = "plain" | "subset";
 
 /** A pull request for one site. It also mends the flaw of the one before. */
 interface Request {
@@ -58,7 +64,9 @@ export type Event =
     | { readonly do: "edit" } & Request & Partial<Service>
     | { readonly do: "remove" } & Request
     | { readonly do: "stop" | "start"; readonly machine?: MachineName }
-    | { readonly do: "deploy"; readonly pods?: Pods }
+    | { readonly do: "deploy"; readonly pods?: Pods; readonly gateway?: Gateway }
+    /** All backends of the site refuse connections. {@link stepsOf} adds their recovery. */
+    | { readonly do: "crash" | "recover" }
   );
 
 export interface Setup {
@@ -84,11 +92,13 @@ export interface Site {
   readonly folder: Folder;
   readonly machines: readonly Machine[];
   readonly pods: Pods;
+  readonly gateway?: Gateway | undefined;
+  readonly hasCrashed?: boolean;
 }
 
 export type State = ReadonlyMap<SiteName, Site>;
 
-const NEW_SERVICE: Service = { port: 80, endpoints: ["b1", "g1"], drained: [] };
+const NEW_SERVICE: Service = { port: 80, endpoints: ["b1", "g1"], drained: [], isChecked: false };
 
 export function hasReceiver(route: Route): boolean {
   return route !== "xds" && route !== "edge";
@@ -115,14 +125,24 @@ export function initialState({ events, hasSecond }: Case): State {
   }));
 }
 
+/** An edit would have to wait for the checks of its new endpoints, so none meets dead backends. */
+export function stepsOf(event: Event): Event[] {
+  return event.do === "crash" ? [event, { do: "recover", site: event.site }] : [event];
+}
+
 export function applyEvent(state: State, event: Event): State {
   return new Map(state).set(event.site, siteAfter(state.get(event.site)!, event));
 }
 
 function siteAfter(site: Site, event: Event): Site {
   switch (event.do) {
-    case "deploy":
-      return { ...site, pods: event.pods ?? "ready" };
+    case "deploy": {
+      const { pods = "ready", gateway } = event;
+      return { ...site, pods, gateway: pods === "absent" ? undefined : gateway };
+    }
+    case "crash":
+    case "recover":
+      return { ...site, hasCrashed: event.do === "crash" };
     case "stop":
     case "start": {
       const { machine = "first" } = event;
@@ -148,8 +168,9 @@ function siteAfter(site: Site, event: Event): Site {
 
 /** Leaves out the keys that would make the file invalid, or the rules of a shared host differ. */
 function edited(role: Role, before: Service, fields: Partial<Service>): Service {
-  const { port = before.port, endpoints = before.endpoints, drained = before.drained } = fields;
-  const plain = { port, endpoints, drained: drained.filter((one) => endpoints.includes(one)) };
+  const { port, endpoints, drained: listed, isChecked } = { ...before, ...fields };
+  const drained = listed.filter((one) => endpoints.includes(one));
+  const plain = { port, endpoints, drained, isChecked };
   const { blue, toCluster } = fields;
   if (role === "orders" && toCluster !== undefined) return { ...plain, toCluster };
   const hasBothVersions = new Set(endpoints.map(([version]) => version)).size === 2;

@@ -13,7 +13,10 @@ export const UNLISTED_FILE = "more.yaml";
 /** `last` ends every file, and `extra` comes with a flaw. */
 const KINDS = ["orders", "pos", "till", "last", "extra"] as const;
 
-const PLAIN: Service = { port: 80, endpoints: ["b1"], drained: [] };
+const PLAIN: Service = { port: 80, endpoints: ["b1"], drained: [], isChecked: false };
+
+/** Only the endpoint of the flaw `denied` has an address that ends with this. */
+export const DENIED_SUFFIX = ".4.19";
 
 export interface Declared extends Service {
   readonly name: string;
@@ -40,7 +43,7 @@ export function addressOf({ network }: Declared, endpoint: string): string {
 }
 
 export function siteOfAddress(address: string): SiteName | undefined {
-  return SITES[Number(address.split(".")[1]) - 1];
+  return SITES[Number(/^10\.(\d+)\./.exec(address)?.[1]) - 1];
 }
 
 /** Returns what a reader of the files would take them to say, whatever an edge makes of them. */
@@ -53,7 +56,8 @@ export function servicesOf(site: SiteName, { services, flaw }: Folder): Declared
   const edited = Object.keys(services).sort()
     .map((role) => declare(role as Role, services[role as Role]!));
   if (flaw === "cut") return edited;
-  const extra = flaw ? [declare("extra", PLAIN, flaw === "forbidden" ? "lab" : NAMESPACE)] : [];
+  const further = flaw === "denied" ? { ...PLAIN, endpoints: ["b9"] } : PLAIN;
+  const extra = flaw ? [declare("extra", further, flaw === "forbidden" ? "lab" : NAMESPACE)] : [];
   return [...edited, ...extra, declare("last", PLAIN)];
 }
 
@@ -80,7 +84,7 @@ export function filesOf(site: SiteName, folder: Folder): Record<string, string> 
 }
 
 function keysOf(service: Declared): object {
-  const { name, namespace, port, endpoints, drained, blue, toCluster } = service;
+  const { name, namespace, port, endpoints, drained, isChecked, blue, toCluster } = service;
   return {
     name,
     namespace,
@@ -91,6 +95,7 @@ function keysOf(service: Declared): object {
       ...(drained.includes(one) && { drain: true }),
     })),
     ...(blue !== undefined && { split: { b: blue, g: 100 - blue } }),
+    ...(isChecked && { healthCheck: { tcp: true, interval: "2s" } }),
     toCluster,
   };
 }

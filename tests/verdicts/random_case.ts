@@ -17,6 +17,7 @@ import {
   type SiteName,
   SITES,
   type State,
+  stepsOf,
   writesToCluster,
 } from "./events.ts";
 
@@ -47,12 +48,13 @@ class Author {
   write(): Case {
     // Most of what happens between sites needs a host that they share.
     const events: Event[] = this.#sites.filter(() => this.#random.chance(0.7))
-      .map((site) => ({ do: "edit", site, service: "pos" }));
+      .map((site) => ({ do: "edit", site, service: "pos", isChecked: this.#random.chance(0.4) }));
+    if (this.#random.chance(0.4)) events.push({ do: "edit", site: "ams", toCluster: 0 });
     const everySite = this.#sites.map((site) => ({ do: "start", site } as const));
     let state = events.reduce(applyEvent, initialState({ ...this.#setup, events: everySite }));
     while (events.length < LENGTH) {
       events.push(this.#event(state, this.#random.pick(this.#sites)));
-      state = applyEvent(state, events.at(-1)!);
+      state = stepsOf(events.at(-1)!).reduce(applyEvent, state);
     }
     return { ...this.#setup, events };
   }
@@ -66,9 +68,20 @@ class Author {
     }
     if (chance(0.15)) return { do: "stop", site, machine: pick(machines).name };
     const isMoving = folder.services.orders?.toCluster !== undefined;
-    if (writesToCluster(this.#setup.route) && chance(isMoving ? 0.4 : 0.03)) {
-      return { do: "deploy", site, pods: pick(["ready", "ready", "unready", "absent"]) };
+    // Replicas judge a site's objects only while it is connected, so nothing displaces an absent one.
+    const isReplica = this.#setup.route === "replica";
+    const isJudged = !isReplica || stopped.length === 0;
+    if (writesToCluster(this.#setup.route) && isJudged && chance(isMoving ? 0.6 : 0.03)) {
+      const pods = pick(["ready", "ready", "unready", "absent"]);
+      return {
+        do: "deploy",
+        site,
+        pods,
+        ...(chance(0.4) && { gateway: pick(["plain", "subset"]) }),
+      };
     }
+    const isChecked = Object.values(folder.services).some((one) => one.isChecked);
+    if (isChecked && this.#sites.length === 1 && chance(0.2)) return { do: "crash", site };
     const service: Role = pick(["orders", "orders", "pos", "pos", "till"]);
     const request = {
       site,
@@ -76,23 +89,25 @@ class Author {
       ...(chance(0.2) && { flaw: this.#flaw() }),
     };
     if (service in folder.services && chance(0.15)) return { do: "remove", ...request };
+    const mayOutvote = isReplica && service === "pos" && this.#sites.length > 2;
     const endpoints = ENDPOINTS.filter(() => chance(0.6));
     return {
       do: "edit",
       ...request,
-      ...(chance(0.25) && { port: pick([80, 81]) }),
+      ...(chance(0.1) && { isChecked: true }),
+      ...(!mayOutvote && chance(0.25) && { port: pick([80, 81]) }),
       ...(endpoints.length > 0 && chance(0.4) && { endpoints }),
       drained: chance(0.35) ? ENDPOINTS.filter(() => chance(0.5)) : [],
       ...(service !== "pos" && chance(0.4) && { blue: pick([0, 50, 90, 100]) }),
-      ...(service === "orders" && this.#setup.route !== "unreplicated" &&
-        chance(isMoving ? 0.8 : 0.3) &&
-        { toCluster: pick([0, 20, 100]) }),
+      ...(service === "orders" && chance(isMoving ? 0.8 : 0.3) &&
+        { toCluster: this.#setup.route === "unreplicated" ? 0 : pick([0, 20, 100]) }),
     };
   }
 
-  /** Only a receiver has grants. */
   #flaw(): Flaw {
     const flaws: Flaw[] = ["misspelt", "unlisted", "cut", "emptied"];
-    return this.#random.pick(hasReceiver(this.#setup.route) ? [...flaws, "forbidden"] : flaws);
+    if (hasReceiver(this.#setup.route)) flaws.push("forbidden");
+    if (writesToCluster(this.#setup.route)) flaws.push("denied");
+    return this.#random.pick(flaws);
   }
 }

@@ -22,7 +22,7 @@ import {
   type Violation,
 } from "./checks.ts";
 import { Deployment } from "./deployment.ts";
-import { applyEvent, type Case, initialState, isRequest } from "./events.ts";
+import { applyEvent, type Case, initialState, isRequest, stepsOf } from "./events.ts";
 import { Truth } from "./truth.ts";
 
 export interface Failure extends Violation {
@@ -40,7 +40,10 @@ export async function runCase(
   let state = initialState(one);
   await deployment.start(state);
   let truth = new Truth(one, state, await deployment.objects());
-  for (const [at, event] of one.events.entries()) {
+  const steps = one.events.flatMap((event, at) =>
+    stepsOf(event).map((step) => [at, step] as const)
+  );
+  for (const [at, event] of steps) {
     state = applyEvent(state, event);
     deployment.commit(state);
     const foretold = deployment.receiver && isRequest(event)

@@ -4,7 +4,7 @@
  * @module
  */
 import type { IstioObject } from "../comparison/streams.ts";
-import { servedCalls, serviceOfCall, wantedCalls } from "./calls.ts";
+import { GATEWAY_PORT, gatewayCalls, servedCalls, serviceOfCall, wantedCalls } from "./calls.ts";
 import {
   type Folder,
   type Machine,
@@ -14,7 +14,7 @@ import {
   type State,
   writesToCluster,
 } from "./events.ts";
-import { filesOf, SERVICES_FILE, servicesOf } from "./files.ts";
+import { filesOf, hostOf, nameOf, SERVICES_FILE, servicesOf } from "./files.ts";
 
 /** A description of each service whose calls do not go where the files say, by its name. */
 export type Differences = ReadonlyMap<string, string>;
@@ -22,6 +22,7 @@ export type Differences = ReadonlyMap<string, string>;
 export class Truth {
   readonly #setup: Setup;
   readonly #objects: readonly IstioObject[];
+  readonly #before: Truth | undefined;
   /** The last quiet moment at which each site had a running machine. */
   readonly #lastSeen: ReadonlyMap<SiteName, Truth>;
 
@@ -33,11 +34,9 @@ export class Truth {
   ) {
     this.#setup = setup;
     this.#objects = objects;
-    this.#lastSeen = new Map(
-      state.keys().map((
-        site,
-      ) => [site, this.isOffline(site) ? before!.#lastSeen.get(site)! : this]),
-    );
+    this.#before = before;
+    const seenAt = (site: SiteName) => this.isOffline(site) ? before!.#lastSeen.get(site)! : this;
+    this.#lastSeen = new Map(this.sites.map((site) => [site, seenAt(site)]));
   }
 
   get sites(): SiteName[] {
@@ -56,6 +55,10 @@ export class Truth {
 
   isOffline(site: SiteName): boolean {
     return !this.state.get(site)!.machines.some(({ isRunning }) => isRunning);
+  }
+
+  hasCrashed(site: SiteName): boolean {
+    return this.state.get(site)!.hasCrashed === true;
   }
 
   /** Whether every machine of the site had the repository's files when the site last ran. */
@@ -86,7 +89,10 @@ export class Truth {
     return !this.hasFetched(site) || then.ofSite(site).size > 0 || then.lacksStandby(site);
   }
 
-  /** Whether a share of `toCluster` goes to the machines for lack of a ready pod. */
+  /**
+   * Whether a share of `toCluster` may go to the machines for lack of a ready pod. Files with a flaw
+   * do not tell which share is served.
+   */
   lacksPods(site: SiteName): boolean {
     const { machines, pods } = this.state.get(site)!;
     return writesToCluster(this.#setup.route) && pods !== "ready" &&
@@ -95,14 +101,25 @@ export class Truth {
 
   #compare(site: SiteName, folder: Folder): Differences {
     const pods = this.#podsOf(site, folder);
-    const wanted = wantedCalls(servicesOf(site, folder), site, pods);
+    const wanted = new Map(wantedCalls(servicesOf(site, folder), site, pods));
     const served = new Map([
       ...this.#withdrawnCalls(site),
       ...servedCalls(this.#objects, site, pods),
     ]);
+    const { orders } = folder.services;
+    // The gateway follows `toCluster`, but not `split`.
+    if (this.state.get(site)!.gateway && orders?.toCluster !== undefined) {
+      const call = `${hostOf(nameOf(site, "orders"))}:${GATEWAY_PORT}`;
+      const viaGateway = `${call} from the gateway`;
+      if (wanted.has(call)) {
+        wanted.set(viaGateway, wanted.get(call)!);
+        served.set(viaGateway, gatewayCalls(this.#objects, site, pods));
+      }
+    }
     const differences = new Map<string, string>();
     for (const call of new Set([...wanted.keys(), ...served.keys()])) {
-      if (wanted.get(call) === served.get(call)) continue;
+      // Files that drain every backend do not ask for calls to fail.
+      if (wanted.get(call) === served.get(call) && !served.get(call)!.includes("nowhere")) continue;
       const [said, done] = [wanted, served].map((calls) => calls.get(call) ?? "none");
       differences.set(
         serviceOfCall(call),
@@ -118,12 +135,17 @@ export class Truth {
     return folder.services.orders?.toCluster === undefined ? "absent" : "ready";
   }
 
-  /** `withdrawAfter` asks for an offline site to leave a host that others serve, so those calls count. */
+  /**
+   * A site leaves a host that others serve if its backends fail, or if it is offline and the receiver
+   * has `withdrawAfter`. That is no difference, so its calls count as they were before.
+   */
   #withdrawnCalls(site: SiteName): [string, string][] {
-    if (!this.#setup.withdraws || !this.isOffline(site)) return [];
+    const isOffline = this.isOffline(site);
+    if (isOffline ? !this.#setup.withdraws : !this.hasCrashed(site)) return [];
+    const then = isOffline ? this.#lastSeen.get(site)! : this.#before!;
     const isServedByOther = (call: string) =>
       this.sites.some((one) => one !== site && servedCalls(this.#objects, one, "absent").has(call));
-    return [...servedCalls(this.#lastSeen.get(site)!.#objects, site, "absent")]
+    return [...servedCalls(then.#objects, site, "absent")]
       .filter(([call]) => serviceOfCall(call) === "pos" && isServedByOther(call));
   }
 }
