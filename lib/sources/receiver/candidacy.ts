@@ -2,7 +2,13 @@
 import { editionOf, isSameEdition } from "../../base/model/edition.ts";
 import type { SiteReport } from "../../base/model/fleet.ts";
 import { obstacleOf, type StandbyVerdict } from "../../base/model/standby.ts";
-import { type MachineCandidate, machineOf, type SiteState, takesOver } from "./active_machine.ts";
+import {
+  isSeconded,
+  type MachineCandidate,
+  machineOf,
+  type SiteState,
+  takesOver,
+} from "./active_machine.ts";
 
 /** The time between two reviews of a standby if no event causes one. Milliseconds. */
 export const REVIEW_INTERVAL = 1000;
@@ -40,8 +46,15 @@ export class Candidacy {
       : new Date(this.#unreadySince).toISOString();
   }
 
-  /** Takes the stream's newest report. Returns the facts about the machine if it takes over now. */
-  review(report: SiteReport | undefined, site: SiteState): MachineCandidate | undefined {
+  /**
+   * Takes the stream's newest report, and that of the other machine if it stands by too. Returns the
+   * facts about the machine if it takes over now.
+   */
+  review(
+    report: SiteReport | undefined,
+    site: SiteState,
+    other?: SiteReport,
+  ): MachineCandidate | undefined {
     const { digest, obstacle } = report?.files ?? {};
     const files = obstacle === "errors" ? obstacle : digest;
     this.#vacantSince = site.active ? undefined : this.#vacantSince ?? site.now;
@@ -52,6 +65,7 @@ export class Candidacy {
       ...this.#stream,
       report,
       wasSaved: digest !== undefined && digest !== this.#knownFiles,
+      isSeconded: isSeconded({ ...this.#stream, report }, other, site.served),
       isSteady: Math.abs(site.now - this.#startedAt) >= STEADY_AFTER,
     };
     if (takesOver(candidate, site)) return candidate;

@@ -7,7 +7,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { randomFrom } from "../../interop/lib/random_services.ts";
 import type { Edge } from "./machine.ts";
-import { type Sink, SINKS, Site } from "./site.ts";
+import { type Backup, type Sink, SINKS, Site } from "./site.ts";
 
 const EVENTS = 10;
 
@@ -47,6 +47,7 @@ function eventsOf(
   pick: <T>(items: readonly T[]) => T,
 ): Record<string, (edge: Edge, sink: Sink) => unknown> {
   const backups = new Map(site.edges.map((edge) => [edge, edge.disk]));
+  const receiverBackups = new Map<Sink, Backup>();
   let newest = 1;
   const saveBoth = (): void => {
     newest++;
@@ -85,6 +86,26 @@ function eventsOf(
       edge.disk = backup;
       return edge.start();
     },
+    "start a new image": (edge) => {
+      if (site.machines.length === 2) return site.reimage(edge, pick([1, newest]));
+    },
+    "start new images with an edit": async () => {
+      saveBoth();
+      for (const edge of site.edges) {
+        if (site.machines.includes(edge.name)) await site.reimage(edge, newest);
+      }
+    },
+    "save while it is stopped": (edge) => {
+      edge.stop();
+      site.ask(edge, { files: ++newest });
+      return edge.start();
+    },
+    "lose the receiver's records": (_, sink) => site.restore(sink),
+    "back the receiver up, or restore it": async (_, sink) => {
+      const backup = receiverBackups.get(sink);
+      if (backup === undefined) receiverBackups.set(sink, await site.backUp(sink));
+      else await site.restore(sink, backup);
+    },
     "switch the primary": (edge) => edge.member = edge.member % 3 + 1,
     "revoke if it is down": async (edge) => {
       if (edge.process !== undefined || site.machines.length === 1) return;
@@ -104,9 +125,17 @@ function checkStatus(site: Site, sink: Sink): void {
   }
 }
 
-/** If a connected machine has the configuration and reaches the backends, the site works. */
+/**
+ * If a connected machine has the configuration and reaches the backends, the site works. If both are
+ * connected with the same files, those are served.
+ */
 function checkRecovery(site: Site, sink: Sink): void {
   const { configuration, member } = site.served[sink];
+  const { pushed } = site.first;
+  if (site.edges.every((edge) => edge.isConnectedTo(sink) && edge.pushed === pushed)) {
+    assert(site.activeAt(sink), `${sink}: neither of two equal machines is served`);
+    assertEquals(configuration, pushed, `${sink}: the files of both machines`);
+  }
   const works = (edge: Edge): boolean =>
     edge.isConnectedTo(sink) && edge.hasLan && edge.pushed === configuration;
   if (!site.edges.some(works)) return;

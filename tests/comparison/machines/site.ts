@@ -1,16 +1,19 @@
 /**
  * A site whose two machines dial a single receiver and a replica at once, on a simulated clock. Each
- * step checks that only a save, a pin or a revocation changes the served configuration.
+ * step checks that only a save, a pin, a revocation, a restore of the receiver or the agreement of
+ * both machines changes the served configuration.
  *
  * @module
  */
-import { assert } from "@std/assert";
+import { assert, assertEquals } from "@std/assert";
+import { cp } from "node:fs/promises";
 import { Backends } from "../../../lib/app/daemon/backends.ts";
 import { SourceManager } from "../../../lib/app/daemon/source_manager.ts";
 import type { FleetSite } from "../../../lib/base/model/fleet.ts";
 import { type Machine, MACHINES } from "../../../lib/base/model/machines.ts";
 import { stub } from "../../stub.ts";
 import type { BackEnd } from "../back_end.ts";
+import type { Json } from "../memory_api.ts";
 import { prepareThread } from "../process.ts";
 import { memoryCluster, Replica } from "../replica.ts";
 import { Simulation } from "../simulation.ts";
@@ -22,6 +25,9 @@ import { cachedByIdentity } from "../../../lib/base/util/cached_by_identity.ts";
 
 /** Milliseconds. */
 export const TICK = 1000;
+
+/** The ticks with both machines after which a restored receiver must have chosen between them. */
+const INFORMED_AFTER = 20;
 
 const PAIR_RULE = { source: `${SOURCE}-*`, site: "fra", namespaces: [] };
 
@@ -40,7 +46,12 @@ export interface Served {
   readonly replacedAt: Map<number | undefined, number>;
   /** The configurations that someone has asked for since it last changed. */
   readonly asked: Set<number>;
+  /** Set after a restore, until the receiver has seen both machines and can know which is right. */
+  isUninformed?: boolean;
 }
+
+/** Puts a receiver's records back as they were. */
+export type Backup = () => Promise<void>;
 
 export class Site extends AsyncDisposableStack {
   readonly time = this.use(new Simulation({ minPeriod: 60_000 }));
@@ -53,6 +64,8 @@ export class Site extends AsyncDisposableStack {
   };
   /** The machines that have a key. */
   machines: readonly Machine[] = MACHINES;
+  readonly #cluster = memoryCluster();
+  readonly #ticksTogether: Record<Sink, number> = { single: 0, replica: 0 };
   readonly #faults: string[] = [];
 
   constructor() {
@@ -60,7 +73,7 @@ export class Site extends AsyncDisposableStack {
     this.use(prepareThread());
     this.#enrol();
     this.receivers.set("single", this.use(new Single(this.time, "separate")));
-    this.receivers.set("replica", this.use(new Replica(this.time, "separate", memoryCluster())));
+    this.receivers.set("replica", this.use(new Replica(this.time, "separate", this.#cluster)));
     this.defer(() => this.edges.forEach((edge) => edge.stop()));
   }
 
@@ -83,6 +96,7 @@ export class Site extends AsyncDisposableStack {
   async pass(ms: number): Promise<void> {
     for (let passed = 0; passed < ms; passed += TICK) {
       for (const edge of this.edges) edge.tick();
+      for (const sink of SINKS) this.#noteAgreement(sink);
       await this.time.sleep(Math.min(TICK, ms - passed));
       for (const sink of SINKS) this.#noteMove(sink);
       assert(this.#faults.length === 0, this.#faults.join("\n"));
@@ -102,11 +116,59 @@ export class Site extends AsyncDisposableStack {
     await this.time.sleep(0);
   }
 
-  async restart(sink: Sink): Promise<void> {
+  /** `meanwhile` runs while the receiver is stopped. */
+  async restart(sink: Sink, meanwhile?: () => Promise<void>): Promise<void> {
     const receiver = this.receivers.get(sink)!;
     await receiver.process.stop();
     for (const edge of this.edges) edge.streams.get(sink)?.leave();
+    await meanwhile?.();
     await receiver.start();
+  }
+
+  /** Replaces a machine by a new image, which has its key and these files, but no store. */
+  async reimage(edge: Edge, files: number): Promise<void> {
+    edge.stop();
+    edge.disk = { files, saves: 0 };
+    await edge.start();
+  }
+
+  /** Saves the single receiver's store, or the replica's Leases. */
+  async backUp(sink: Sink): Promise<Backup> {
+    if (sink === "replica") {
+      const leases = await this.#cluster.list("leases");
+      return async () => {
+        for (const lease of leases) await this.#sendLease("POST", lease);
+      };
+    }
+    const copy = `${this.#store}-${crypto.randomUUID()}`;
+    await this.restart(sink, () => cp(this.#store, copy, { recursive: true }));
+    return () => cp(copy, this.#store, { recursive: true });
+  }
+
+  /** Restarts a receiver with the records of a backup, or with none. */
+  async restore(sink: Sink, backup?: Backup): Promise<void> {
+    await this.restart(sink, async () => {
+      if (sink === "single") await Deno.remove(this.#store, { recursive: true });
+      for (const lease of sink === "replica" ? await this.#cluster.list("leases") : []) {
+        await this.#sendLease("DELETE", lease);
+      }
+      await backup?.();
+      this.served[sink].isUninformed = true;
+      this.#ticksTogether[sink] = 0;
+    });
+  }
+
+  get #store(): string {
+    return `${this.receivers.get("single")!.process.folder}/store`;
+  }
+
+  async #sendLease(method: "POST" | "DELETE", lease: Json): Promise<void> {
+    const { namespace, name } = lease.metadata;
+    const all = `/apis/coordination.k8s.io/v1/namespaces/${namespace}/leases`;
+    const request = method === "POST"
+      ? { method, path: all, json: JSON.stringify(lease) }
+      : { method, path: `${all}/${name}` };
+    assertEquals((await this.#cluster.send(request)).status, 200);
   }
 
   activeAt(sink: Sink): Edge | undefined {
@@ -116,6 +178,18 @@ export class Site extends AsyncDisposableStack {
   async fleetAt(sink: Sink): Promise<FleetSite> {
     const { process } = this.receivers.get(sink)!;
     return JSON.parse(await process.admin("GET", "/api/v1/fleet")).sites[0];
+  }
+
+  /** Two machines that agree ask for their files, and two that are connected inform the receiver. */
+  #noteAgreement(sink: Sink): void {
+    const served = this.served[sink];
+    const { first, second } = this;
+    const areConnected = first.isConnectedTo(sink) && second.isConnectedTo(sink);
+    const agree = first.pushed === second.pushed || first.digest === second.digest;
+    if (areConnected && agree && !this.activeAt(sink)) served.asked.add(first.pushed);
+    const isWell = areConnected && first.hasLan && second.hasLan && this.activeAt(sink);
+    this.#ticksTogether[sink] = isWell ? this.#ticksTogether[sink] + 1 : 0;
+    if (this.#ticksTogether[sink] > INFORMED_AFTER) served.isUninformed = false;
   }
 
   #noteMove(sink: Sink): void {
@@ -135,7 +209,7 @@ export class Site extends AsyncDisposableStack {
     served.member = Number(endpoint?.address.split(".").at(-1));
     if (configuration === served.configuration) return;
     // A request can take effect only once. A later return to it would be a rollback.
-    if (!served.asked.delete(configuration)) {
+    if (!served.asked.delete(configuration) && !served.isUninformed) {
       this.#faults.push(`${sink}: ${served.configuration} has become ${configuration} unasked`);
     }
     served.replacedAt.set(served.configuration, Date.now());

@@ -1,5 +1,5 @@
 /** The streams of the machines that stand by at this process, and the wait for their turn. */
-import { type Machine, MACHINES } from "../../../base/model/machines.ts";
+import { type Machine, MACHINES, otherMachine } from "../../../base/model/machines.ts";
 import { timestampOf } from "../../../base/util/monotonic_time.ts";
 import type { PushStream } from "../../../core/net/grpc/push_stream.ts";
 import { labelOf } from "../../../core/server/session/duplicate_streams.ts";
@@ -103,21 +103,23 @@ export class Standbys {
     const claimed = await place?.turn;
     await standby.stop();
     leave();
-    const isOvertaken = (): boolean =>
-      place === undefined &&
-      !candidacy.review(standby.report, this.#options.siteOf(stream, source));
+    const isOvertaken = (): boolean => place === undefined && !this.#takesOver(waiting);
     return { standby, claimed, isOvertaken };
   }
 
   /** Decides in a later microtask, because a stream ends just before its replacement is served. */
   async #untilNeeded(waiting: Waiting): Promise<void> {
-    const { standby, candidacy } = waiting;
-    const { stream, source } = standby;
-    const { siteOf, clock } = this.#options;
-    while (!stream.signal.aborted && !candidacy.review(standby.report, siteOf(stream, source))) {
+    while (!waiting.standby.stream.signal.aborted && !this.#takesOver(waiting)) {
       const idle = new AbortController();
       waiting.wake = () => idle.abort(null);
-      await clock.sleep(REVIEW_INTERVAL, idle.signal);
+      await this.#options.clock.sleep(REVIEW_INTERVAL, idle.signal);
     }
+  }
+
+  #takesOver({ standby: { stream, source, report }, candidacy }: Waiting): boolean {
+    const { siteOf } = this.#options;
+    const machine = machineOf(stream.peer.identity);
+    const other = this.find(source, otherMachine(machine))?.report;
+    return candidacy.review(report, siteOf(stream, source), other) !== undefined;
   }
 }
