@@ -39,6 +39,7 @@ services:
     split: { blue: 100 }         # traffic weights; a name not in subsets selects by the label version
     failover: [eu/fra, eu]       # localities in order of preference; default: no preference
     # toCluster: 5               # percentage for the Kubernetes Service of this name
+    # movingFrom: fra            # the site that serves it now, during a move between sites
     minHealthy: 0                # share that drain and health checks leave in service, e.g. 50%
     # trafficPolicy: { connectionPool: { tcp: { connectTimeout: 1s } } } # as in a DestinationRule
     healthCheck:                 # withdraws failing endpoints; default: defaults.healthCheck; false: none

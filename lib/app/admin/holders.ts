@@ -56,6 +56,7 @@ const OLDER = holding(
 const PENDING = holding("pending", "warn", "Unconfirmed", "It has not acknowledged this version");
 const REJECTED = holding("rejected", "bad", "Rejected", "It rejected a push");
 const STAGED = holding("staged", "idle", "Syncing", `See ${BLOCKED_TITLE}`);
+const MOVING = holding("moving", "idle", "Moving", `See ${BLOCKED_TITLE}`);
 const BLOCKED = holding("blocked", "bad", "Blocked", `See ${BLOCKED_TITLE}`);
 const REFUSED = holding("blocked", "bad", "Rejected", `See ${BLOCKED_TITLE}`);
 const STANDBY = holding("standby", "idle", "Standing by", "It serves the site's other machine");
@@ -111,6 +112,7 @@ export function* holdingOf(
   return (service) => {
     const { entry: { name }, spec } = service;
     const block = blocksOf.get(name)?.[0];
+    if (block?.code === "moving") return MOVING;
     if (block !== undefined && !isFault(block)) return STAGED;
     if (block !== undefined) return block.code === "rejected" ? REFUSED : BLOCKED;
     if (isUnreleased(service)) return OLDER;

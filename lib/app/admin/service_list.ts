@@ -159,7 +159,7 @@ function isOwnEntry({ kind, name }: Block): boolean {
 function deliveryWith({ block, destination }: ServiceBlock, entry: Resource | undefined): Delivery {
   if (awaitsIstiod(block)) return { state: "unknown", at: ISTIOD };
   const at = destination !== undefined && { at: destination };
-  if (!isFault(block)) return { state: "staged", ...at };
+  if (!isFault(block)) return { state: block.code === "moving" ? "moving" : "staged", ...at };
   // Only this instance knows whether it serves an earlier version of what it blocks.
   const isServed = entry && (destination === undefined || !isOwnEntry(block));
   return { state: isServed ? "outdated" : "blocked", ...at, code: block.code };

@@ -9,6 +9,7 @@ export const DELIVERY_STATES = [
   "unknown",
   "unreleased",
   "staged",
+  "moving",
   "pending",
   "standby",
   "delivered",

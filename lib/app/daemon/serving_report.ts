@@ -1,4 +1,5 @@
 /** Tells a source which of its acknowledged resources this receiver does not serve. */
+import { keyOf } from "../../base/model/blocks.ts";
 import { truncate } from "../../base/util/text.ts";
 import { siteSourceName } from "../../sources/ingest/source_rules.ts";
 import type { Sources } from "../../sources/ingest/sources.ts";
@@ -40,7 +41,8 @@ export function reportServing(
   const part = site === undefined ? name : siteSourceName(site);
   const hold = sources.holds().find((one) => one.part === part);
   const held = hold && { id: hold.id, removed: hold.verdict.removed, of: hold.verdict.of };
-  const conflicts = summarize(merge.hidden(part));
+  const lost = [...merge.hidden(part)].filter((one) => blocks?.get(keyOf(one))?.code !== "moving");
+  const conflicts = summarize(lost);
   const hasProblem = (refused ?? held ?? blocked) !== undefined || conflicts.length > 0;
   if (!isConnected && !hasProblem) return undefined;
   return { refused, standby, held, blocked, conflicts };

@@ -177,7 +177,7 @@ function withheldObstacles(
 /** Names the services and one cause. A missing istiod is the cause of the stages' delay too. */
 function briefOf(blocks: Blocks | undefined): Pick<SyncObstacle, "brief" | "endsByItself"> {
   const first = blocks?.listed[0];
-  if (blocks === undefined || first === undefined) return {};
+  if (blocks === undefined || first === undefined || blocks.isSettled) return {};
   const services = new Set(blocks.listed.map(({ name }) => serviceOf(name)));
   const names = summarizeNames([...services]);
   if (blocks.hasFault) {

@@ -36,10 +36,10 @@ export interface Refusal extends Pick<BlockedObject, "kind" | "name" | "reason" 
 
 export const MAX_REFUSALS = 20;
 
-/** These blocks end without anybody's help. */
-const PASSING: readonly BlockCode[] = ["slow", "staged", "terminating"];
+/** These blocks end without anybody's help, or are a wait that the source has asked for. */
+const PASSING: readonly BlockCode[] = ["slow", "staged", "terminating", "moving"];
 
-/** Lists each blocked object once, with its root cause. Blocks that end by themselves are left out. */
+/** Lists each blocked object once, with its root cause. Passing blocks are left out. */
 export function lastingBlocks(blocked: readonly BlockedObject[]): BlockedObject[] {
   const lasting = withRootCauses(blocked).filter(({ code }) => !PASSING.includes(code));
   return [...new Map(lasting.map((one) => [keyOf(one), one])).values()];

@@ -75,13 +75,13 @@ export function unencryptedFindings(consumers: readonly Consumer[]): Finding[] {
   );
 }
 
-/** A rule that is only on its way, as in a stage, does not count. */
+/** A rule that is only on its way, as in a stage or a move, does not count. */
 function blockedTlsRules(destination: DeliveringSink): readonly BlockedObject[] {
   const rules = destination.desired?.view.collections.get(RULE);
   if (rules === undefined || destination.sink === undefined) return [];
   const hasEntries = destination.accepted?.(SERVICE_ENTRY) !== undefined;
   if (hasEntries && destination.requests?.(RULE) === false) return unrequestedIn(rules);
   return (destination.blocks?.listed ?? [])
-    .filter(({ kind, code }) => kind === RULE && BLOCK_CODES[code].wave !== "waits")
+    .filter(({ kind, code }) => kind === RULE && BLOCK_CODES[code].wave !== "waits" && code !== "moving")
     .filter(({ name }) => rules.get(name) && hasTls(rules.get(name)!));
 }

@@ -173,7 +173,7 @@ export class Subscription {
     if (blocks.isPending) return undefined;
     const ack = this.#provisionalAck;
     this.#provisionalAck = undefined;
-    if (ack !== undefined || (blocks.size === 0 && this.#replies.retainedNack !== undefined)) {
+    if (ack !== undefined || (blocks.isSettled && this.#replies.retainedNack !== undefined)) {
       this.#replies.ack();
       this.#ackedVersion = this.accepted?.version;
     }

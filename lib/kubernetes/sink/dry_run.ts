@@ -13,6 +13,7 @@ import type { Collections } from "../../core/snapshot/collection.ts";
 import { needsServiceRanges } from "../../sources/grants/mesh_network.ts";
 import { MAX_IN_FLIGHT } from "../api/client.ts";
 import type { GrantsOf } from "./judge/confinement.ts";
+import { withClusterMoves } from "./judge/site_moves.ts";
 import { withFurtherBlocks } from "./judge/waits.ts";
 import { DeletionGuard, describeClusterHold } from "./guard/deletion_guard.ts";
 import { blockCauseOf, type ObjectProblem, type SinkProblem } from "./findings.ts";
@@ -111,10 +112,11 @@ export class DryPlanner {
     { plan, steps, clashes, moves }: PlannedSteps,
     rejected: readonly BlockedObject[] = [],
   ): { readonly blocked: readonly BlockedObject[]; readonly warnings: readonly ObjectProblem[] } {
+    const { owner, cluster: { objects } } = this.#options;
     const { blocked: plaintext, warnings } = findCancelledKeys({
       desired,
-      label: ownerLabel(this.#options.owner),
-      objects: this.#options.cluster.objects,
+      label: ownerLabel(owner),
+      objects,
       clusterDomain: this.#planner.clusterDomain,
       refused: plan.refused,
     });
@@ -123,8 +125,9 @@ export class DryPlanner {
     const isSettled = steps.ready().length === 0;
     const blocked = [...steps.outcome().blocked, ...rejected]
       .filter(({ code }) => code !== "held" && (isSettled || code !== "deferred"));
+    const all = withFurtherBlocks(blocked, [...plaintext, ...clashes, ...ofMoves]);
     return {
-      blocked: withFurtherBlocks(blocked, [...plaintext, ...clashes, ...ofMoves]),
+      blocked: withClusterMoves(all, { owner, desired, objects }),
       warnings: [...warnings, ...moves.flatMap(({ warning }) => warning ?? [])],
     };
   }

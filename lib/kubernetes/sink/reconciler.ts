@@ -15,6 +15,7 @@ import type { Review, StepsInput } from "./order/steps_input.ts";
 import { Writer } from "./write/writer.ts";
 import { planInSlices } from "./plan/sliced_plan.ts";
 import { StepRunner } from "./write/step_runner.ts";
+import { withClusterMoves, withoutMoving } from "./judge/site_moves.ts";
 import type { GrantsOf } from "./judge/confinement.ts";
 import {
   type BlockedObject,
@@ -276,7 +277,7 @@ export class Reconciler<State extends DesiredState> {
    * depends on objects that wake no plan.
    */
   #report(state: State, planned: OwnerPlan, outcome: ReconcileOutcome, moves: Followed): boolean {
-    const { cluster, onOutcome } = this.#options;
+    const { cluster, owner, onOutcome } = this.#options;
     const { clusterDomain } = this.#planner;
     const broken = findBrokenForeignRoutes(planned.plan.owned, {
       objects: cluster.objects,
@@ -294,7 +295,13 @@ export class Reconciler<State extends DesiredState> {
     const granted = outcome.problems.filter(isServiceClash)
       .filter(({ subject }) => !clashing.has(subject));
     const tolerated = [...planned.tolerated, ...[...warnings, ...granted].map(asAltered)];
-    onOutcome(state, { ...outcome, blocked, problems }, tolerated);
+    const view = { owner, desired: state.collections, objects: cluster.objects };
+    const reported = withClusterMoves(blocked, view);
+    onOutcome(
+      state,
+      { ...outcome, blocked: reported, problems: withoutMoving(problems, reported) },
+      tolerated,
+    );
     return broken.length > 0 ||
       blocked.some(({ staleEndpoints, awaitsTls }) => staleEndpoints || awaitsTls);
   }

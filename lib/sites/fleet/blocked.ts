@@ -12,7 +12,7 @@ import { waitsForMessage } from "../../base/model/wire_phrases.ts";
 const MAX_NAMED = 5;
 
 export function blockProblem(block: BlockedObject): SiteProblem {
-  const { code, reason, remedy, waitsFor } = block;
+  const { code, reason, waitsFor, receiverRemedy: remedy = block.remedy } = block;
   return {
     kind: "blocked",
     severity: BLOCK_CODES[code].isRefusal ? "error" : "warning",

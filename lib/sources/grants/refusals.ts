@@ -4,6 +4,7 @@
  * This file gives each refused object its cause: its own violations, or else that other object.
  */
 import { type BlockCause, keyOf } from "../../base/model/blocks.ts";
+import { MOVING_FROM_ANNOTATION } from "../../base/model/site_move.ts";
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
 import type { Claims } from "./claims.ts";
 import { refusalFor, remedyWithoutGrant } from "./remedies.ts";
@@ -30,6 +31,14 @@ interface Report {
 interface Absent {
   readonly claims: Claims;
   readonly violations: readonly Violation[];
+}
+
+/** An entry with `movingFrom` expects its host to be taken, so any other violation is its cause. */
+function apartFromMove(refused: Refused): Refused {
+  if (!refused.wanted.metadataKeys.includes(MOVING_FROM_ANNOTATION)) return refused;
+  const violations = refused.violations.filter(({ isHostLost }) => !isHostLost);
+  const [refusal] = violations;
+  return refusal && refused.refusal.isHostLost ? { ...refused, refusal, violations } : refused;
 }
 
 /** Takes each object after those that its check depends on. */
@@ -65,7 +74,10 @@ export class RefusalCauses {
     const { served, wanted, refusal, violations, checkServed } = refused;
     const absent = this.#absentFor(wanted);
     if (absent === undefined) {
-      this.#reports.set(keyOf(wanted), { refusal: this.#gravest(refused), all: [...violations] });
+      this.#reports.set(keyOf(wanted), {
+        refusal: this.#gravest(apartFromMove(refused)),
+        all: [...violations],
+      });
       return;
     }
     const isDerived = this.#derivedTest(wanted, absent);

@@ -20,6 +20,8 @@ import type { HostCompletion } from "./host_completion.ts";
 import { JudgementInputs, type OtherSources } from "./judgement_inputs.ts";
 import type { AcceptedPush } from "./received.ts";
 import { admitPushes, type Admitted } from "./source_admission.ts";
+import { withUnionMoves } from "./site_moves.ts";
+import type { SourceConflicts } from "./source_context.ts";
 import { emptySet, sizeProblem, withCollections } from "./source_set.ts";
 import type { Collections } from "../../core/snapshot/collection.ts";
 
@@ -28,7 +30,7 @@ export interface DryRunInput {
   readonly stored: Collections;
   readonly grants: SourceGrants;
   readonly hosts: HostCompletion;
-  readonly others: OtherSources;
+  readonly others: OtherSources & Pick<SourceConflicts, "ownership">;
   /** The value of `push.guard`. */
   readonly guardLimit: number;
   /** The objects that the caller has found blocked, such as those that would get no tunnel port. */
@@ -93,8 +95,9 @@ export function dryRunInUnion(input: DryRunInput, pushes: readonly AcceptedPush[
   );
 
   const verdict = new Guard().check(stored, set.collections, { limit: guardLimit, now: 0 });
+  const all = [...oversized, ...input.blocked, ...losers, ...blocked.objects];
   return {
-    ...listRefusals([...oversized, ...input.blocked, ...losers, ...blocked.objects]),
+    ...listRefusals(withUnionMoves(all, { set, blocked }, others, hosts)),
     held: verdict.pass ? undefined : { removed: verdict.removed, of: verdict.of },
     pending: withoutPrimaries(pending, set.collections, stored).length,
   };

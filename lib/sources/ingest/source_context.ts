@@ -11,6 +11,7 @@ import type { SourceEvent } from "./source_events.ts";
 import type { BlockedObject } from "../../base/model/blocks.ts";
 import type { JudgementInputs, OtherSources } from "./judgement_inputs.ts";
 import type { SourceGrants } from "../grants/rights.ts";
+import type { ServedOwners } from "../hosts/site_moves.ts";
 import type { SourceTunnels } from "./tunnelled.ts";
 import type { Collections } from "../../core/snapshot/collection.ts";
 
@@ -21,6 +22,8 @@ export interface SourceConflicts extends OtherSources {
   readonly servesAlone?: (entry: Resource) => boolean;
   /** The objects that wait for a confirmation, or that this instance's cluster does not take. */
   readonly undelivered: readonly BlockedObject[];
+  /** Says who has the names and hosts that the source lacks. */
+  readonly ownership?: Omit<ServedOwners, "sent">;
   /** The entries that the union alters, or serves although they exceed the grants. */
   readonly notes?: readonly BlockedObject[];
 }

@@ -2,6 +2,8 @@
 import { formatNames, quote } from "../../core/convert/rules/names.ts";
 import type { RuleInfo } from "../../core/convert/rules/rule.ts";
 import type { Finding } from "../../base/model/finding.ts";
+import { serviceOf } from "../../base/model/cluster_move.ts";
+import { Multimap } from "../../base/util/indexes/multimap.ts";
 import { LEFT_OUT_RULE } from "../grants/dns_notes.ts";
 import { isOfRegistry } from "../../core/snapshot/instances.ts";
 import {
@@ -41,9 +43,12 @@ export interface UnionProblems {
   readonly hosts: ReadonlySet<LostClaim>;
   readonly rules: IteratorObject<BlockedRule>;
   readonly shared: IteratorObject<SharedEntry>;
+  /** The entries that wait for a move. Neither they nor their rules get a finding. */
+  readonly moving: ReadonlySet<LostClaim>;
 }
 
-export function listFindings({ names, hosts, rules, shared }: UnionProblems): Finding[] {
+export function listFindings(problems: UnionProblems): Finding[] {
+  const { names, hosts, rules, shared } = withoutMoves(problems);
   const nameFindings = names.values().flatMap(([kind, byName]) =>
     byName.keys().map((name) => nameFinding(kind, name, [...byName.get(name)]))
   );
@@ -56,6 +61,27 @@ export function listFindings({ names, hosts, rules, shared }: UnionProblems): Fi
     ...rules.take(MAX_FINDINGS).map(ruleFinding),
     ...shared.flatMap(sameAddressFindings).take(MAX_FINDINGS),
   ];
+}
+
+function withoutMoves(problems: UnionProblems): UnionProblems {
+  const { names, hosts, rules, moving } = problems;
+  if (moving.size === 0) return problems;
+  const idOf = ({ source, resource }: MergeClaim): string =>
+    `${source.name} ${serviceOf(resource.name)}`;
+  const waiting = new Set(moving.values().map(({ claim }) => idOf(claim)));
+  const isFault = (claim: MergeClaim): boolean => !waiting.has(idOf(claim));
+  return {
+    ...problems,
+    names: names.map(([kind, byName]) => {
+      const others = new Multimap<LostClaim>();
+      for (const name of byName.keys()) {
+        for (const lost of byName.get(name)) if (isFault(lost.claim)) others.add(name, lost);
+      }
+      return [kind, others];
+    }),
+    hosts: hosts.difference(moving),
+    rules: rules.filter(isFault),
+  };
 }
 
 /** Returns the finding for a name conflict, naming the winning and the ignored sources. */

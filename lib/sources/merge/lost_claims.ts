@@ -4,6 +4,7 @@
  * not read the losses of all other sources.
  */
 import { Multimap } from "../../base/util/indexes/multimap.ts";
+import { movesFrom } from "../hosts/site_moves.ts";
 import { isCopy, type LostClaim, type MergeClaim, type MergeSource } from "./claim.ts";
 
 export class LostClaims {
@@ -15,6 +16,8 @@ export class LostClaims {
   readonly #differingByName = new Multimap<LostClaim>();
   /** The claims that have lost a host, oldest first. */
   readonly hosts: Set<LostClaim> = new Set();
+  /** The entries whose `movingFrom` names their rival's source. */
+  readonly moving: Set<LostClaim> = new Set();
   readonly #onChange: (source: MergeSource) => void;
   readonly #followsRivals: boolean;
 
@@ -58,6 +61,7 @@ export class LostClaims {
     const { source, resource: { name } } = lost.claim;
     this.#byClaim.set(lost.claim, lost);
     this.#bySource.add(source.name, lost);
+    if (movesFrom(lost.claim.resource, lost.rival.source.name)) this.moving.add(lost);
     if (lost.host !== undefined) this.hosts.add(lost);
     else this.#byName.add(name, lost);
     if (lost.host === undefined && !isCopy(lost)) this.#differingByName.add(name, lost);
@@ -68,6 +72,7 @@ export class LostClaims {
     this.#byClaim.delete(lost.claim);
     this.#bySource.delete(source.name, lost);
     this.hosts.delete(lost);
+    this.moving.delete(lost);
     this.#byName.delete(name, lost);
     this.#differingByName.delete(name, lost);
   }

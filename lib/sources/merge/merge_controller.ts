@@ -19,6 +19,7 @@ import type { Resource } from "../../base/model/resource.ts";
 import { ServedThreats } from "./served_threats.ts";
 import { ServedHolders } from "./served_holders.ts";
 import type { BlockedObject, ObjectName } from "../../base/model/blocks.ts";
+import type { ServedOwners } from "../hosts/site_moves.ts";
 import { AddressCollisions } from "./address_collisions.ts";
 import { DnsSenders } from "./dns_senders.ts";
 import { GroupedEntries } from "./grouped_entries.ts";
@@ -229,6 +230,14 @@ export class MergeController implements Disposable {
 
   hasOtherOwner(source: string, kind: string, name: string): boolean {
     return (this.#union?.owner(kind, name) ?? source) !== source;
+  }
+
+  ownershipFor(source: string): Omit<ServedOwners, "sent"> {
+    return {
+      source,
+      ownerOf: ({ kind, name }) => this.#union?.owner(kind, name),
+      servingSites: (host) => this.#union?.servingSites(host, source) ?? [],
+    };
   }
 
   /** See {@link Union.otherSendersOf}. */

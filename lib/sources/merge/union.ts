@@ -231,6 +231,7 @@ export class Union {
       hosts: this.#kinds.get(SERVICE_ENTRY)!.lost.hosts,
       rules: this.#rules.values().flatMap((rules) => rules.allBlocked()),
       shared: this.shared.values(),
+      moving: this.#kinds.get(SERVICE_ENTRY)!.lost.moving,
     });
   }
 
@@ -352,6 +353,14 @@ export class Union {
   /** Returns the source served under this name, if any. For a merged entry, it is the owner. */
   owner(kind: string, name: string): string | undefined {
     return this.#kinds.get(kind)?.owner(name)?.name;
+  }
+
+  /** Returns the owners of a host, and `source` if it is a member. */
+  servingSites(host: string, source: string): string[] {
+    return [...this.#hosts.servedFor(host)].flatMap(({ source: owner, resource }) => {
+      const claims = this.shared.get(resource.name)?.claims ?? [];
+      return claims.some((one) => one.source.name === source) ? [owner.name, source] : owner.name;
+    });
   }
 
   /** See {@link findOtherSenders}. */

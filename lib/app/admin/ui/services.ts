@@ -16,7 +16,6 @@ import {
   html,
   type MarkupContent,
   note,
-  type State,
   table,
 } from "./markup.ts";
 import {
@@ -154,7 +153,7 @@ interface Row extends Service {
   /** Set if a sink serves the site's other machine. */
   isStandby?: true;
   /** The holders that should have the service and do not. */
-  readonly lacking: (State & { readonly name: string })[];
+  readonly lacking: (Holding & { readonly name: string })[];
 }
 
 function* rowsOf(
@@ -212,9 +211,10 @@ function holdersCell({ having, lacking, isStandby }: Row): MarkupContent {
   const total = having + lacking.length;
   if (total === 0) return badge({ tone: "idle", label: isStandby ? "Standing by" : "Nobody" });
   const isRefused = lacking.some(({ tone }) => tone === "bad");
+  const isPlanned = lacking.every(({ state }) => state === "moving");
   const byState = Map.groupBy(
     lacking.toSorted(byUrgency),
-    ({ tone, label }) => tone === "bad" ? label.toLowerCase() : "unconfirmed",
+    ({ state, tone, label }) => tone === "bad" || state === "moving" ? label.toLowerCase() : "unconfirmed",
   );
   const missing = Array.from(
     byState,
@@ -224,5 +224,5 @@ function holdersCell({ having, lacking, isStandby }: Row): MarkupContent {
   // A green tick would suggest that the service works.
   return lacking.length === 0
     ? label
-    : [badge({ tone: isRefused ? "bad" : "warn", label }), missing];
+    : [badge({ tone: isRefused ? "bad" : isPlanned ? "idle" : "warn", label }), missing];
 }

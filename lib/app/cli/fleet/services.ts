@@ -3,6 +3,7 @@ import { portsOf, type ServiceSpec, specOf } from "../../admin/service_spec.ts";
 import { listFirst } from "../../../base/util/text.ts";
 import { blockedServices, mayHaveUnnamedBlocks } from "../../../sites/fleet/blocked.ts";
 import { isLoopbackProblem } from "../../../sites/fleet/loopback.ts";
+import { movingServices } from "../../../sites/fleet/reported_services.ts";
 import { tunnelStateOf } from "../../../sites/fleet/harm.ts";
 import { type FleetSite, ownerOfSite } from "../../../base/model/fleet.ts";
 import { SOURCE_LABEL, sourceLabel } from "../../../core/convert/source_label.ts";
@@ -35,7 +36,7 @@ export interface SiteService {
    * `outdated` is served, but its newest version is blocked. `unconfirmed` is served, and may be one
    * of the blocked objects that the fleet does not name. The states of {@link Fault} are served too.
    */
-  readonly state: "served" | "outdated" | "unconfirmed" | "blocked" | "withdrawn" | Fault;
+  readonly state: "served" | "outdated" | "unconfirmed" | "blocked" | "moving" | "withdrawn" | Fault;
   /** The health of the site's own backends. Absent if the entry is not served. */
   readonly health?: ServiceHealth;
   /** Set for a served entry with `toCluster`. */
@@ -84,6 +85,7 @@ const STATE_CELLS: Readonly<Record<SiteService["state"], Cell>> = {
   outdated: cell("partly served: a change is blocked, see above", "warn"),
   unconfirmed: cell("served, perhaps in an earlier version; see `pinnace status`", "warn"),
   blocked: cell("blocked, see above", "bad"),
+  moving: cell("moving: the old site still serves it", "plain"),
   withdrawn: cell("withdrawn, see SHARED HOSTS", "warn"),
   tunnelDown: cell("served", "plain"),
   unreachable: cell("served", "plain"),
@@ -146,10 +148,12 @@ export function listServices(
 ): SiteService[] {
   const parts = new Map(site.sharedHosts?.entries.map((part) => [part.entry, part]));
   const blocked = new Set(blockedServices(site).keys());
-  const names = new Set([...served.keys(), ...parts.keys(), ...blocked]);
+  const moving = new Set(movingServices(site.report?.health));
+  const names = new Set([...served.keys(), ...parts.keys(), ...blocked, ...moving]);
   const isPartial = mayHaveUnnamedBlocks(site);
   const stateOf = (name: string, health?: ServiceHealth): SiteService["state"] => {
     if (blocked.has(name)) return served.has(name) && !isForwarded ? "outdated" : "blocked";
+    if (moving.has(name) && !served.has(name)) return "moving";
     if (parts.get(name)?.state === "withdrawn") return "withdrawn";
     return faultOf(site, name, health) ?? (isPartial ? "unconfirmed" : "served");
   };

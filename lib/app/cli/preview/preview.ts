@@ -19,6 +19,7 @@ import { folderProblems } from "./delivery.ts";
 import { previewerOf } from "./previewer.ts";
 import { plainReport, type PreviewedSite, previewReport, siteReport } from "./report.ts";
 import { SiteFiles } from "./site_files.ts";
+import { earlyRemovals, waitingSites } from "./site_moves.ts";
 import { previewMarkdown, previewText } from "./text.ts";
 
 export interface PreviewOptions {
@@ -143,7 +144,9 @@ class FleetPreview {
     const loaded = await this.#load(changed);
     while (loaded.length > 0) {
       const { sources, affected } = await this.#previewer(loaded);
-      const owners = new Set(affected).difference(seen);
+      const changes = loaded.map(({ site }, index) => ({ ...sources[index]!, site }));
+      const waiting = waitingSites(changes, this.#fleet.sites).map(ownerOfSite);
+      const owners = new Set([...affected, ...waiting]).difference(seen);
       const others = this.#fleet.sites.filter((one) =>
         owners.has(ownerOfSite(one)) && this.#runsItsFolder(one)
       );
@@ -153,8 +156,9 @@ class FleetPreview {
         loaded.push(...more);
         continue;
       }
+      const early = earlyRemovals(changes, this.#fleet.sites);
       for (const [index, { site, files }] of loaded.entries()) {
-        const report = siteReport(site, files, sources[index]!);
+        const report = siteReport(site, files, sources[index]!, early.get(site));
         const isUnharmed = report.result === "unconfirmed" && this.#runsItsFolder(site);
         if (!isUnharmed) this.#add(report);
         if (report.result !== "fails") this.#addReportedIneffective(site);

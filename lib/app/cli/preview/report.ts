@@ -14,7 +14,7 @@ import { comparedOf, diffObjects, diffSchema } from "../diff/report.ts";
 
 const problem = z.object({
   code: z.string().describe(
-    "`invalid` files, `notInvited`, `noFolder`, `held`, `ineffective`, or the code of a blocked object.",
+    "`invalid` files, `notInvited`, `noFolder`, `held`, `ineffective`, `move`, or the code of a blocked object.",
   ),
   file: z.string().optional(),
   line: z.int().optional(),
@@ -34,7 +34,7 @@ const site = z.object({
     "`unchanged` if the site has confirmed exactly these files. `unconfirmed` if it has not, " +
       "although no known object would change.",
   ),
-  note: z.string().optional().describe("Set if an unchanged site is not connected."),
+  note: z.string().optional().describe("Set if an unchanged site is not connected, or if services would wait for a move."),
   problems: z.array(problem).describe("The reasons why the site fails."),
   warnings: z.array(problem).describe("The warnings about its files. Each `code` is a rule's id."),
   services: z.array(z.object({
@@ -91,6 +91,7 @@ export function siteReport(
   { name, memberOf }: Pick<FleetSite, "name" | "memberOf">,
   files: FileFacts,
   preview: SourcePreview,
+  earlyRemovals: readonly PreviewProblem[] = [],
 ): PreviewedSite {
   const { before, after, blocked, held, untested } = preview;
   const entries = [...before, ...after].filter(({ kind }) => kind === SERVICE_ENTRY);
@@ -107,7 +108,7 @@ export function siteReport(
       object: keyOf(one),
       ...(service !== undefined && { service }),
       message: one.waitsFor ? `it waits for ${one.waitsFor}` : one.reason,
-      ...(!one.waitsFor && { remedy: one.remedy }),
+      ...(!one.waitsFor && { remedy: one.receiverRemedy ?? one.remedy }),
     };
   });
   if (held !== undefined) {
@@ -120,7 +121,9 @@ export function siteReport(
         `\`pinnace fleet ${name}\` then says`,
     });
   }
-  problems.push(...files.ineffective);
+  problems.push(...files.ineffective, ...earlyRemovals);
+  const moves = blocked.filter(({ code, waitsFor }) => code === "moving" && waitsFor === undefined)
+    .map(({ name, reason }) => `${name} would wait: ${reason}`);
   const services = changesByService(preview, nameOf);
   const result = problems.length > 0 ? "fails" : services.length > 0 ? "changes" : "unconfirmed";
   const turn = memberOf === undefined || services.length === 0
@@ -130,6 +133,7 @@ export function siteReport(
   return {
     name,
     result,
+    ...(moves.length > 0 && { note: [...new Set(moves)].join("; ") }),
     problems,
     warnings: [...warnings],
     services,

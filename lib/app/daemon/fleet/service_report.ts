@@ -102,9 +102,9 @@ function collect(
   }
   for (const name of entries.runs().flatMap(emptyIn)) add(name, { isEmpty: true });
   for (const { kind, name, code } of blocks.listed) {
-    if (kind === SERVICE_ENTRY && BLOCK_CODES[code].isRefusal) {
-      add(serviceOf(name), { isRefused: true });
-    }
+    if (kind !== SERVICE_ENTRY) continue;
+    if (BLOCK_CODES[code].isRefusal) add(serviceOf(name), { isRefused: true });
+    if (code === "moving") add(serviceOf(name), { isMoving: true });
   }
   return services;
 }

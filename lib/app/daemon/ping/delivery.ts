@@ -115,6 +115,9 @@ function sinkFailure(
     const detail = `the sink ${name} has blocked it (${block.code}): ${block.reason}`;
     return failed("delivery", detail, block.remedy);
   }
+  if (block?.code === "moving") {
+    return warning("delivery", `the sink ${name} does not serve it yet: ${block.reason}`, block.remedy);
+  }
   const isLacking = given.length === 0
     ? own.every(({ desired }) => desired === undefined)
     : given.some((one) => one.accepted?.(SERVICE_ENTRY)?.get(key) === undefined);

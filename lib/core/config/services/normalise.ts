@@ -17,6 +17,7 @@ import { asPrimary, checkPrimary, PRIMARY_TIMING, wantsPrimary } from "./normali
 import { normaliseTraffic, sorted } from "./normalise_traffic.ts";
 import { type Problem, warning } from "../problem.ts";
 import { type EndpointInput, type PortInput, type ServiceInput, SHORT_PORT } from "./schema.ts";
+import { MOVING_FROM_ANNOTATION } from "../../../base/model/site_move.ts";
 import { TUNNEL_ANNOTATION } from "../../../base/model/tunnel.ts";
 import { checkTunnelAnnotation, checkTunnelLookalikes } from "./tunnel_annotation.ts";
 
@@ -82,11 +83,11 @@ export function normaliseService(
     ...(exportTo === undefined && hasRules && { publicRules: true }),
     subjectAltNames: input.subjectAltNames ?? [],
     labels: sorted(input.labels),
-    annotations: sorted(
-      input.tunnel === false
-        ? { ...input.annotations, [TUNNEL_ANNOTATION]: "false" }
-        : input.annotations,
-    ),
+    annotations: sorted({
+      ...input.annotations,
+      ...(input.tunnel === false && { [TUNNEL_ANNOTATION]: "false" }),
+      ...(input.movingFrom !== undefined && { [MOVING_FROM_ANNOTATION]: input.movingFrom }),
+    }),
     aliases: input.aliases ?? [],
     ...traffic.fields,
     ...calls.fields,

@@ -176,6 +176,9 @@ export const serviceSchema = mapping(
     split: advised(splitSchema, mappingAdvice("{ v1: 80%, v2: 20% }")).optional(),
     failover: failoverSchema.optional(),
     toCluster: toClusterSchema.optional(),
+    movingFrom: z.string().regex(/^\w[\w.:/@-]{0,199}$/, "must be a site's name, such as fra")
+      .describe("The site that serves the service now. Waiting for it to let go is then no error.")
+      .optional(),
     minHealthy: minHealthySchema.optional(),
     tls: tlsSchema.optional(),
     timeout: timeoutSchema.optional(),

@@ -4,6 +4,7 @@ import type { ObjectName } from "../../../base/model/blocks.ts";
 import { type DraftVerdict, PreviewError } from "../../../base/model/preview.ts";
 import { type ClusterDryRunOptions, DryPlanner } from "../dry_run.ts";
 import type { SinkProblem } from "../findings.ts";
+import { withoutMoving } from "../judge/site_moves.ts";
 import { firstPhase } from "../order/phases.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
 import type { DesiredState } from "../plan/planner.ts";
@@ -69,7 +70,7 @@ export class OwnerDraft {
           ...this.#writer.hasUntested ? [ADMISSION] : [],
           ...planned.moves.some(({ ambientBlock }) => ambientBlock) ? [AMBIENT] : [],
         ],
-        problems: [...problems, ...warnings],
+        problems: withoutMoving([...problems, ...warnings], blocked),
         kept: planned.plan.orphans.filter((one) => !removes(one)),
       };
     }

@@ -18,6 +18,7 @@ import type { BlockedChanges } from "../../ingest/blocked_changes.ts";
 import { admitInUnion, withoutPorts } from "../../ingest/dry_run.ts";
 import { HostCompletion } from "../../ingest/host_completion.ts";
 import { withPlaceholders } from "../../ingest/placeholders.ts";
+import { withUnionMoves } from "../../ingest/site_moves.ts";
 import { surroundingsOfHold } from "../../ingest/source_admission.ts";
 import type { Sources } from "../../ingest/sources.ts";
 import { MergeController } from "../../merge/merge_controller.ts";
@@ -99,13 +100,14 @@ export class UnionDraft implements ReceiverDraft, Disposable {
     for (const name of this.#conflicts.takeChanges().sources) this.#affected.add(name);
 
     const { lost, undelivered } = this.#conflicts.of(owner);
-    const blocked: BlockedObject[] = [
+    const all: BlockedObject[] = [
       ...admitted.oversized,
       ...this.#ports ? withoutPorts(sent, owner, this.#ports) : [],
       ...undelivered,
       ...lost,
       ...admitted.blocked.objects,
     ];
+    const blocked = withUnionMoves(all, admitted, others, hosts);
     const hasChanged = this.#stateOf(owner) !== stateBefore;
     const untested = kubernetesSinks(this.#options.settings).length > 0 ? [OWN_CLUSTER] : [];
     return Promise.resolve({ blocked, held: guarded.held?.verdict, untested, hasChanged });

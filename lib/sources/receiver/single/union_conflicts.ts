@@ -55,6 +55,7 @@ export class UnionConflicts {
         ...this.#inCluster.of(source),
         ...delayed,
       ],
+      ownership: merge.ownershipFor(source),
       notes: merge.notesOf(source),
       lost: Array.from(merge.hidden(source), conflictBlock),
       othersFor: (kind, host) => merge.othersFor(source, kind, host),

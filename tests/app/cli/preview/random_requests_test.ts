@@ -93,11 +93,14 @@ async function previewAndMerge(repository: Repository, files: Files, changed: st
   const report = await repository.preview();
   const context = `${JSON.stringify(files)}\n${JSON.stringify(report, null, 1)}`;
   assertEquals(await repository.served(), before, "the preview changes nothing");
-  const failing = report.sites.filter(({ result }) => result === "fails").map(({ name }) => name);
+  // A move in one step fails for the gap between two fetches, which leaves nothing blocked.
+  const failing = report.sites.filter(({ problems }) => problems.some(({ code }) => code !== "move"))
+    .map(({ name }) => name);
+  const isMove = report.sites.some(({ problems }) => problems.some(({ code }) => code === "move"));
   const blocked = await repository.merge(failing);
-  assertEquals(report.ok, blocked.length === 0, `blocked: ${blocked}\n${context}`);
+  assertEquals(report.ok, blocked.length === 0 && !isMove, `blocked: ${blocked}\n${context}`);
   // Of two sites that want one name at once, either may get it.
-  if (!report.ok && changed.length > 1) return false;
+  if (failing.length > 0 && changed.length > 1) return false;
   assertEquals(failing, blocked, context);
 
   const after = await repository.served();
@@ -114,7 +117,7 @@ async function previewAndMerge(repository: Repository, files: Files, changed: st
       assertStringIncludes(JSON.stringify(site.services), address, context);
     }
   }
-  return report.ok;
+  return failing.length === 0;
 }
 
 for (const kind of RECEIVERS) {
