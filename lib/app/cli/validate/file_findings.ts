@@ -2,6 +2,7 @@
  * Validates the certificate, key, token, password and kubeconfig files that a configuration refers
  * to. They are read with the same code that the daemon uses.
  */
+import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { parseHostPort } from "../../../core/config/settings/address.ts";
 import { expandFile, expandTlsFiles } from "../../../core/config/settings/expand_files.ts";
@@ -26,6 +27,7 @@ import { Keyring } from "../../../core/net/auth/keyring.ts";
 import { KubeconfigError } from "../../../kubernetes/api/kubeconfig.ts";
 import { portOf } from "../../../sources/receiver/stream/listener.ts";
 import { LoginError, readLine } from "../../../sources/registries/nacos/login.ts";
+import { TLS_FOLDER } from "../init/defaults.ts";
 import type { ReadConfig } from "../read_config.ts";
 import { checkKubeconfig } from "./kubeconfig_check.ts";
 
@@ -36,6 +38,7 @@ interface FileProblem {
   readonly path: Path;
   readonly message: string;
   readonly hint?: string;
+  readonly severity?: "note";
 }
 
 /** The timeout for reading the files of one setting, in milliseconds. */
@@ -48,10 +51,11 @@ export const READ_TIMEOUT = 10_000;
 export async function fileFindings(
   written: readonly WrittenSettings[],
   folder: string,
+  { mayBeCheckout = false } = {},
 ): Promise<readonly Finding[]> {
   const findings: Finding[] = [];
   for (const { file, settings } of written) {
-    for (const problem of await checkFiles(settings, folder)) {
+    for (const problem of await checkFiles(settings, folder, mayBeCheckout)) {
       findings.push({ severity: "warning", rule: "config/files", position: { file }, ...problem });
     }
   }
@@ -86,6 +90,7 @@ export async function healthCheckFindings(
 async function checkFiles(
   written: WrittenSettings["settings"],
   folder: string,
+  mayBeCheckout: boolean,
 ): Promise<FileProblem[]> {
   const { listen, admin: { adminAccess }, sinks, verify = [], alerts, receive } = settingsSchema
     .parse(written);
@@ -102,7 +107,13 @@ async function checkFiles(
       includedServers([item]).map((one) => [["include", index], one] as const)
     ),
   ];
-  for (const [path, dial] of outbound) problems.push(...await checkDialFiles(dial, path, folder));
+  for (const [path, dial] of outbound) {
+    const found = await checkDialFiles(dial, path, folder);
+    const isCheckout = mayBeCheckout && path[0] === "sinks" && lacksSiteKeys(dial, folder);
+    problems.push(
+      ...found.map((one) => isCheckout && one.path.at(-1) === "tls" ? asNote(one) : one),
+    );
+  }
   for (const [path, entry] of outbound) {
     problems.push(...await checkLoginFiles(entry, path, folder));
   }
@@ -119,6 +130,18 @@ async function checkFiles(
   }
   if (receive?.receive === undefined) return problems;
   return [...problems, ...await checkReceiveFiles(receive.receive, folder)];
+}
+
+/** The folder in which `pinnace join` puts a site's key must stay out of Git, so a checkout lacks it. */
+function lacksSiteKeys({ tls }: Partial<DialSettings>, folder: string): boolean {
+  const files = tls && filesOf(tls.files, folder);
+  const keys = resolve(folder, TLS_FOLDER);
+  return files?.kind === "folder" && resolve(files.folder) === keys && !existsSync(keys);
+}
+
+function asNote(problem: FileProblem): FileProblem {
+  const hint = "that is right for a checkout; on the site's machine, `pinnace join` creates it";
+  return { ...problem, severity: "note", hint };
 }
 
 /** Returns the TLS problems that would keep a port closed or make it log a warning. */

@@ -20,7 +20,7 @@ export const findingsReportSchema = z.object({
   warnings: z.int(),
   findings: z.array(findingSchema.extend({
     severity: z.enum(["error", "warning", "note"]).describe(
-      "A note is about skipped objects, or about clients that the configuration may not have.",
+      "A note is about skipped objects, possible clients, or the keys that a checkout lacks.",
     ),
     clients: z.array(z.enum(["envoy", "grpc", "dubbo"])).readonly().optional().describe(
       "The kinds of directly served client that the finding affects.",

@@ -68,7 +68,7 @@ async function check(config: string, as: ValidateOptions["as"]): Promise<Checked
   const { result, written, folder } = read;
   const content = await contentFindings(read, as);
   const findings = read.withFindings<ReportedFinding>([
-    ...await fileFindings(written, folder),
+    ...await fileFindings(written, folder, { mayBeCheckout: true }),
     ...await healthCheckFindings(read),
     ...content.findings,
   ]).map(withShortPath);

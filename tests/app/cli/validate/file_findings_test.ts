@@ -171,3 +171,16 @@ defaults: { healthCheck: { tcp: true, tls: { ca: ca.pem } } }
     "p.yaml:6:5: warning: default/orders: ca.pem does not exist",
   ]);
 });
+
+Deno.test("validate --strict: passes a site's folder without its keys, but no mistyped one", async () => {
+  await using files = await TempFolder.create();
+  const strict = async (tls: string) => {
+    const sinks = `sinks: [{ address: "hub.example:9901", tls: ${tls}, tunnel: true }]\n`;
+    return await pinnace("validate", "--strict", await files.write("p.yaml", sinks + SERVICE));
+  };
+  const { code, stdout } = await strict("tls");
+  assertMatch(stdout, /note: .*right for a checkout/s);
+  assertEquals([code, (await strict("tsl")).code], [0, 1]);
+  await Deno.mkdir(`${files.path}/tls`);
+  assertEquals((await strict("tls")).code, 1);
+});
