@@ -14,7 +14,7 @@ import { includedServers } from "./settings/include.ts";
 import type { FileContent } from "./source_file.ts";
 import { type EarlierFile, type EarlierFiles, includeCount } from "./truncation.ts";
 
-/** What a receiver serves of a site. */
+/** The facts about a site's objects at its receiver, which stand in for the earlier content. */
 export interface ServedFacts {
   /** The kinds of the objects that the edited files no longer have. */
   readonly lostKinds: ReadonlySet<string>;
@@ -27,6 +27,7 @@ const LAST_LINES = 8;
 
 const NEWLINE = 10;
 const SPACE = 32;
+const CLOSERS = new TextEncoder().encode(`]}"'`);
 
 /** Returns the summaries of the first files, starting with the main one. */
 export function summariesOf(choices: readonly FileChoice[]): FileSummary[] {
@@ -44,7 +45,8 @@ const summaryOf = cachedByIdentity((content: FileContent): Omit<FileSummary, "na
     resources: shortHash(itemsOf(content).flatMap(resourceKeysOf).sort().join()),
     ...(includeCount(content) > 0 && { includes: includeCount(content) }),
     ...(servers > 0 && { servers }),
-    ...(bytes !== undefined && endsWithNewline(bytes) && { cuts: cutsOf(bytes).join(" ") }),
+    ...(bytes !== undefined && endsWithNewline(bytes) &&
+      { cuts: cutsOf(bytes).join(" "), size: textEnd(bytes, bytes.length) }),
   };
 });
 
@@ -74,15 +76,14 @@ export class SummarizedFiles implements EarlierFiles {
       if (this.#summaries !== undefined && this.#summaries.length < MAX_SUMMARIES) return undefined;
       this.unknown.add(path);
     }
-    const { services = 1, includes = 0, resources, cuts } = summary ?? {};
+    const { services = 1, includes = 0, resources, cuts, size = 0 } = summary ?? {};
     const { lostKinds, endpointsOf } = this.#served;
     // A file whose resources have the same names as before is not the one that has lost any.
     const hasOtherResources = () => summaryOf(content).resources !== resources;
     return {
       services,
       hadNewline: summary === undefined || cuts !== undefined,
-      startsWith: (bytes) =>
-        cuts?.split(" ").includes(prefixHashes(bytes, [textEnd(bytes, bytes.length)])[0]!) ?? true,
+      startsWith: (bytes) => cuts === undefined || looksCut(bytes, cuts.split(" "), size),
       losesService: () => lostKinds.has("ServiceEntry") && hasOtherResources(),
       losesResource: () => lostKinds.size > 0 && hasOtherResources(),
       losesInclude: () => includeCount(content) < includes,
@@ -91,11 +92,23 @@ export class SummarizedFiles implements EarlierFiles {
   }
 }
 
+/**
+ * Whether a text ends where the summarized one went on. A summary cannot prove a cut within a line,
+ * because a hash for each byte would reveal the text. So a shorter text counts as cut if only its
+ * last line differs, unless that line ends with a closing bracket or quote, as an edited one does.
+ */
+function looksCut(bytes: Uint8Array, cuts: readonly string[], size: number): boolean {
+  const end = textEnd(bytes, bytes.length);
+  const [wholeLines, all] = prefixHashes(bytes, [previousLineEnd(bytes, end), end]);
+  if (cuts.includes(all!)) return true;
+  return cuts.includes(wholeLines!) && end < size && !CLOSERS.includes(bytes[end - 1]!);
+}
+
 /** Returns the hashes that a file would have without its last line, its last two, and so on. */
 function cutsOf(bytes: Uint8Array): string[] {
   const ends: number[] = [];
   for (let end = textEnd(bytes, bytes.length); end > 0 && ends.length < LAST_LINES;) {
-    end = textEnd(bytes, Math.max(0, bytes.lastIndexOf(NEWLINE, end - 1)));
+    end = previousLineEnd(bytes, end);
     ends.unshift(end);
   }
   return prefixHashes(bytes, ends);
@@ -108,6 +121,10 @@ function prefixHashes(bytes: Uint8Array, ends: readonly number[]): string[] {
     hash.update(bytes.subarray(ends[index - 1] ?? 0, end));
     return hash.copy().digest("base64url").slice(0, 3);
   });
+}
+
+function previousLineEnd(bytes: Uint8Array, end: number): number {
+  return textEnd(bytes, Math.max(0, bytes.lastIndexOf(NEWLINE, end - 1)));
 }
 
 /** Returns the offset after the last byte before `end` that is not white space. */

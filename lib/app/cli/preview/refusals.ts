@@ -13,7 +13,7 @@ import { lostBy } from "./pushes.ts";
 
 export interface EditRefusals {
   readonly certain: readonly Finding[];
-  /** Those of the files for which the edge has reported no summary. */
+  /** The refusals that depend on a file for which the edge has reported no summary. */
   readonly possible: readonly Finding[];
 }
 

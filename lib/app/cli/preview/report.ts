@@ -34,7 +34,9 @@ const site = z.object({
     "`unchanged` if the site has confirmed exactly these files. `unconfirmed` if it has not, " +
       "although no known object would change.",
   ),
-  note: z.string().optional().describe("Set if an unchanged site is not connected, or if services would wait for a move."),
+  note: z.string().optional().describe(
+    "Set if an unchanged site is not connected, or if services would wait for a move.",
+  ),
   problems: z.array(problem).describe("The reasons why the site fails."),
   warnings: z.array(problem).describe("The warnings about its files. Each `code` is a rule's id."),
   services: z.array(z.object({

@@ -94,7 +94,9 @@ async function previewAndMerge(repository: Repository, files: Files, changed: st
   const context = `${JSON.stringify(files)}\n${JSON.stringify(report, null, 1)}`;
   assertEquals(await repository.served(), before, "the preview changes nothing");
   // A move in one step fails for the gap between two fetches, which leaves nothing blocked.
-  const failing = report.sites.filter(({ problems }) => problems.some(({ code }) => code !== "move"))
+  const failing = report.sites.filter(({ problems }) =>
+    problems.some(({ code }) => code !== "move")
+  )
     .map(({ name }) => name);
   const isMove = report.sites.some(({ problems }) => problems.some(({ code }) => code === "move"));
   const blocked = await repository.merge(failing);

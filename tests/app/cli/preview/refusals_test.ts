@@ -36,6 +36,18 @@ const CASES: Record<string, [before: Files, after: Files, rule?: string]> = {
     cut(A),
     "config/cut-off",
   ],
+  "a part of the last line": [
+    one(A, `${B}    timeout: 500ms\n    retries: 10\n`),
+    cut(A, `${B}    timeout: 500ms\n    retries: 1`),
+    "config/cut-off",
+  ],
+  "a part of an earlier line": [
+    one(`${A}    retries: 10\n    timeout: 5s\n`),
+    cut(`${A}    retries: 1`),
+    "config/cut-off",
+  ],
+  "a longer last line without a newline": [one(`${A}    retries: 1\n`), cut(`${A}    retries: 10`)],
+  "a shorter last address and the newline": [one(A), cut(service("a", "192.0.2.9"))],
   "only the newline": [one(A, B), cut(A, B)],
   "a shorter address and the newline": [one(A, B), cut(service("a", "192.0.2.9"), B)],
   "a new service without a newline": [one(A), cut(A, B)],
