@@ -64,7 +64,8 @@ export function listBlocked(all: readonly BlockedAt[], limit: number, name?: str
 
 /** A block's other flags are internal, and must not become part of the API. */
 function publicFieldsOf(block: Block): BlockedItem {
-  const { kind, name, code, reason, remedy, receiverRemedy, waitsFor, staleEndpoints, since } = block;
+  const { kind, name, code, reason, remedy, receiverRemedy, waitsFor, staleEndpoints, since } =
+    block;
   return {
     kind,
     name,

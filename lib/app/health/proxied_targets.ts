@@ -33,7 +33,7 @@ const RULE = "DestinationRule";
 interface Reaching {
   readonly host: string;
   readonly ofHost: Fields;
-  /** Those of the subsets that have the endpoint. */
+  /** The policy of each subset that has the endpoint. */
   readonly ofSubsets: readonly Fields[];
 }
 

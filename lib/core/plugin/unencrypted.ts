@@ -82,6 +82,8 @@ function blockedTlsRules(destination: DeliveringSink): readonly BlockedObject[] 
   const hasEntries = destination.accepted?.(SERVICE_ENTRY) !== undefined;
   if (hasEntries && destination.requests?.(RULE) === false) return unrequestedIn(rules);
   return (destination.blocks?.listed ?? [])
-    .filter(({ kind, code }) => kind === RULE && BLOCK_CODES[code].wave !== "waits" && code !== "moving")
+    .filter(({ kind, code }) =>
+      kind === RULE && BLOCK_CODES[code].wave !== "waits" && code !== "moving"
+    )
     .filter(({ name }) => rules.get(name) && hasTls(rules.get(name)!));
 }

@@ -36,7 +36,9 @@ interface TakenEntry {
   readonly movingFrom: string | undefined;
 }
 
-const movingFromOf = cachedByIdentity((entry: Resource): { readonly site?: string | undefined } => ({
+const movingFromOf = cachedByIdentity((
+  entry: Resource,
+): { readonly site?: string | undefined } => ({
   site: hasAnnotation(entry.bytes, MOVING_FROM_ANNOTATION)
     ? decodeEntry(entry)?.annotations[MOVING_FROM_ANNOTATION]
     : undefined,

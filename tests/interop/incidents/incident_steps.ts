@@ -114,7 +114,7 @@ async function requestGets503(): Promise<void> {
   await ask(request, "receiver", "the backend is dead");
   // This network namespace has no route to the address.
   await deployment.setServices({ ...ORDERS, tunnel: false, endpoints: ["198.51.100.7"] });
-  await ask(request, "receiver", "there is no route to it");
+  await ask(request, "receiver", "it cannot be reached");
   await deployment.setServices({ ...ORDERS, tunnel: false });
   await ask(request, "receiver", "refuses this port");
 

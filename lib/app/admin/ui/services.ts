@@ -214,7 +214,8 @@ function holdersCell({ having, lacking, isStandby }: Row): MarkupContent {
   const isPlanned = lacking.every(({ state }) => state === "moving");
   const byState = Map.groupBy(
     lacking.toSorted(byUrgency),
-    ({ state, tone, label }) => tone === "bad" || state === "moving" ? label.toLowerCase() : "unconfirmed",
+    ({ state, tone, label }) =>
+      tone === "bad" || state === "moving" ? label.toLowerCase() : "unconfirmed",
   );
   const missing = Array.from(
     byState,

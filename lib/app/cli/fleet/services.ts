@@ -36,7 +36,14 @@ export interface SiteService {
    * `outdated` is served, but its newest version is blocked. `unconfirmed` is served, and may be one
    * of the blocked objects that the fleet does not name. The states of {@link Fault} are served too.
    */
-  readonly state: "served" | "outdated" | "unconfirmed" | "blocked" | "moving" | "withdrawn" | Fault;
+  readonly state:
+    | "served"
+    | "outdated"
+    | "unconfirmed"
+    | "blocked"
+    | "moving"
+    | "withdrawn"
+    | Fault;
   /** The health of the site's own backends. Absent if the entry is not served. */
   readonly health?: ServiceHealth;
   /** Set for a served entry with `toCluster`. */

@@ -116,7 +116,11 @@ function sinkFailure(
     return failed("delivery", detail, block.remedy);
   }
   if (block?.code === "moving") {
-    return warning("delivery", `the sink ${name} does not serve it yet: ${block.reason}`, block.remedy);
+    return warning(
+      "delivery",
+      `the sink ${name} does not serve it yet: ${block.reason}`,
+      block.remedy,
+    );
   }
   const isLacking = given.length === 0
     ? own.every(({ desired }) => desired === undefined)
@@ -166,10 +170,13 @@ function tlsFailure(key: string, consumer: Consumer): CheckStep | undefined {
 }
 
 /** A site cannot read the cluster, but a replica tells it of the rules that can cancel a key. */
-function rivalSteps(key: string, consumer: Consumer): CheckStep[] {
+function rivalSteps(key: string, consumer: Consumer): PingStep[] {
   return (consumer.blocks?.altered ?? [])
     .filter(({ name, hasRival }) => hasRival && name === key)
-    .map(({ reason, remedy }) => warning("delivery", `at ${nameOf(consumer)}, ${reason}`, remedy));
+    .map(({ reason, remedy, machinesStandIn }) => ({
+      ...warning("delivery", `at ${nameOf(consumer)}, ${reason}`, remedy),
+      machinesStandIn,
+    }));
 }
 
 export function isGiven({ desired }: Consumer, key: string): boolean {

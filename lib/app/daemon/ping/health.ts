@@ -1,4 +1,4 @@
-/** What `ping` concludes from a service's health checks. Does no I/O. */
+/** Turns the results of a service's health checks into steps of `ping`. Does no I/O. */
 import { type CheckStep, failed, warning } from "../../../core/plugin/diagnosis/step.ts";
 import type { Delivered, Origin, ServedEndpoint } from "./destination.ts";
 import { primarySteps } from "./primary.ts";

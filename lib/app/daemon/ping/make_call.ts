@@ -159,7 +159,7 @@ async function callOnce(
   const { cause, reason } = unconnected;
   if (cause === "refused") return failure(cause, "the address answers, but refuses this port");
   if (cause === "unresolved") return failure(cause, "the name does not resolve");
-  return failure("noRoute", `there is no route to it (${reason})`);
+  return failure("noRoute", `it cannot be reached (${reason})`);
 }
 
 function probeOnce(

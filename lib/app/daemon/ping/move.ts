@@ -1,7 +1,7 @@
 /** The parts of `ping` for a service with `toCluster`. Does no I/O. */
 import { clusterShareOf, WHOLE_SHARE } from "../../../base/model/cluster_move.ts";
 import type { Service } from "../../../base/model/service.ts";
-import { missingService, type Move, withoutReadyPod } from "../../../base/model/service_clash.ts";
+import type { Move } from "../../../base/model/service_clash.ts";
 import { type CheckStep, ok } from "../../../core/plugin/diagnosis/step.ts";
 
 /** Returns undefined unless the service has `toCluster`. */
@@ -10,12 +10,6 @@ export function moveOf({ annotations = {}, hosts, ports }: Service): Move | unde
   const [name, namespace] = hosts[0]?.toLowerCase().split(".") ?? [];
   if (share === undefined || hosts.length !== 1) return undefined;
   return { service: `${namespace}/${name}`, share, ports };
-}
-
-/** Whether a step says that the machines get the pods' share too, so that the file's is not in force. */
-export function machinesStandIn(move: Move, steps: readonly CheckStep[]): boolean {
-  const reasons = [missingService(move), withoutReadyPod(move)].map(({ reason }) => reason);
-  return steps.some(({ detail }) => reasons.some((reason) => detail.includes(reason)));
 }
 
 export function shareStep({ service, share }: Move): CheckStep {

@@ -13,6 +13,7 @@ import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { suggestService } from "../find_service.ts";
 import { isPrimaryFault } from "./primary.ts";
 import type { Origin, PingDestination, PingProblem } from "./destination.ts";
+import type { PingStep } from "./predictions.ts";
 import { DELAYS, remedyOf } from "./unapplied.ts";
 import { unencryptedSubject } from "../../../base/model/wire_phrases.ts";
 import { withAwaitedCause } from "../../../sites/fleet/blocked.ts";
@@ -77,7 +78,7 @@ export function relatedProblems(
   key: string,
   origins: readonly Origin[],
   problems: readonly PingProblem[],
-): CheckStep[] {
+): PingStep[] {
   const names = siteNames(origins);
   const isSiteWide = ({ kind, subject, site }: PingProblem): boolean =>
     names.has(site) &&
@@ -85,7 +86,8 @@ export function relatedProblems(
   return problems.filter((one) => nameIn(one) === key || isSiteWide(one))
     .filter(({ subject }) => subject !== unencryptedSubject(key))
     .filter((one) => !isPrimaryFault(one))
-    .slice(0, MAX_LISTED).map((one) => problemStep("delivery", one));
+    .slice(0, MAX_LISTED)
+    .map((one) => ({ ...problemStep("delivery", one), machinesStandIn: one.machinesStandIn }));
 }
 
 /** For a service that is served without TLS. Only its site knows that a blocked rule had any. */

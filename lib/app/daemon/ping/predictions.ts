@@ -5,7 +5,7 @@
 import type { CheckStep } from "../../../core/plugin/diagnosis/step.ts";
 
 /**
- * What a step predicts: a proxy's `settings`, the `routes` of one that is no gateway, or the
+ * A step can predict a proxy's `settings`, the `routes` of one that is no gateway, or the
  * `visibility` of the service, which a waypoint does not show for its callers.
  */
 export const PREDICTIONS = ["settings", "routes", "visibility"] as const;
@@ -14,6 +14,8 @@ export type Prediction = typeof PREDICTIONS[number];
 
 export interface PingStep extends CheckStep {
   readonly predicts?: Prediction | undefined;
+  /** Set if the step says that the machines get the pods' share too. No answer has this field. */
+  readonly machinesStandIn?: true | undefined;
 }
 
 export function predicting(predicts: Prediction, steps: readonly CheckStep[]): PingStep[] {

@@ -4,7 +4,7 @@ import { completeRemedy } from "../../admin/receiver_commands.ts";
 import { formatHostPort } from "../../../base/util/host_port.ts";
 import { plural, truncate } from "../../../base/util/text.ts";
 import { type CheckStep, hasFailure } from "../../../core/plugin/diagnosis/step.ts";
-import { type Prediction, PREDICTIONS, reportedSteps } from "./predictions.ts";
+import { type PingStep, type Prediction, PREDICTIONS, reportedSteps } from "./predictions.ts";
 import { servedSchema } from "./served_schema.ts";
 
 const outcome = {
@@ -186,7 +186,7 @@ function endpointSteps(endpoints: readonly EndpointReport[]): CheckStep[] {
   return steps;
 }
 
-function bounded(step: CheckStep): CheckStep {
+function bounded({ machinesStandIn: _, ...step }: PingStep): CheckStep {
   const remedy = step.remedy && truncate(step.remedy, MAX_TEXT);
   return { ...step, detail: truncate(step.detail, MAX_TEXT), ...(remedy && { remedy }) };
 }

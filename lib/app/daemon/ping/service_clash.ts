@@ -21,6 +21,7 @@ import { servingPortsOf, slicesOf } from "../../../kubernetes/sink/live/ready_po
 import { clusterServiceOf } from "../../../kubernetes/sink/live/spec_summary.ts";
 import { readService } from "../../../kubernetes/sink/mesh/service_waypoint.ts";
 import { listNamed } from "./narrow_lists.ts";
+import type { PingStep } from "./predictions.ts";
 
 /** The name and the namespace in the host of a Service, under any cluster domain. */
 const SERVICE_HOST = /^([a-z0-9-]+)\.([a-z0-9-]+)\.svc\.(?!clusterset\.local$)/;
@@ -52,10 +53,13 @@ export async function moveSteps(
   resources: Pick<ApiResources, "list">,
   move: Move,
   signal: AbortSignal,
-): Promise<CheckStep[]> {
+): Promise<PingStep[]> {
   try {
     const found = await readService(resources, move.service, signal);
-    const advised = ({ reason, remedy }: MoveAdvice) => [warning("mesh", reason, remedy)];
+    const advised = ({ reason, remedy, machinesStandIn }: MoveAdvice): PingStep[] => [{
+      ...warning("mesh", reason, remedy),
+      machinesStandIn,
+    }];
     if (found === undefined) return move.share === 0 ? [] : advised(missingService(move));
     const service = clusterServiceOf(found.spec ?? {});
     const fault = findServiceFault(move, service);

@@ -135,8 +135,14 @@ Deno.test("ping --from: goes on after a sink has blocked an edit, and says so on
 });
 
 Deno.test("ping: the file's shares do not count while the machines stand in for the pods", async () => {
-  const { reason: message, remedy } = withoutReadyPod({ service: "shop/pay", share: 100 });
-  const standIn = { kind: "tolerated", severity: "warning", subject: "shop/pay", message, remedy };
+  const { reason: message, ...advice } = withoutReadyPod({ service: "shop/pay", share: 100 });
+  const standIn = {
+    kind: "tolerated",
+    severity: "warning",
+    subject: "shop/pay",
+    message,
+    ...advice,
+  };
   const annotations = { [TO_CLUSTER_ANNOTATION]: "100" };
   const service = { ...SERVICE, hosts: ["pay.shop.svc.cluster.local"], annotations };
   const verdictOn = async (problems: object[]) => {

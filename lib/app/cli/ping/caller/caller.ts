@@ -114,7 +114,8 @@ export async function untilAgreed(
   }
   const { observed } = reader;
   if (answer.edit !== "staged" && compared.edit !== "staged") {
-    const mayBeOutdated = compared === first && steps.some(mayChange);
+    const mayBeOutdated = compared === first && steps.some(mayChange) &&
+      reasonToWait(first, steps) !== undefined;
     const judged = withClashVerdict(compared, steps, observed.length > 0);
     const shown = reportedCallerSteps(judged, steps, observed);
     return withCallerSteps(judged, mayBeOutdated ? [...shown, NOT_REPEATED] : shown, observed);
@@ -156,9 +157,11 @@ function reasonToWait(
 ): string | undefined {
   if (edit !== undefined) return `because ${EDITS[edit]}`;
   if (served === undefined) return undefined;
-  // With `--from`, a site that is disconnected is a warning. No edit can come from it.
+  // No edit can come from a disconnected site. It fails its step if the requests need its tunnel.
   const sites = steps.filter(({ step }) => step === "site");
-  if (sites.length > 0 && sites.every(({ status }) => status === "warning")) return undefined;
+  if (
+    sites.length > 0 && sites.every(({ status }) => status === "warning" || status === "failed")
+  ) return undefined;
   // Requests are too irregular for a later, quiet reading to show that they work again.
   if (hasFailure(caller) && !caller.some(mayChange)) return undefined;
   const delivery = steps.filter(({ step }) => step === "delivery");

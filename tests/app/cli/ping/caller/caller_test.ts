@@ -57,6 +57,7 @@ Deno.test("ping --from: waits for no edit while every site is disconnected", asy
   const waits = async (...sites: CheckStep[]) =>
     (await run(() => DIFFERS, undefined, 0, () => sites)).time > 0;
   assertEquals([await waits(away), await waits(away, ok("site", "ams"))], [false, true]);
+  assertEquals(await waits({ ...away, status: "failed" }), false);
 });
 
 Deno.test("ping --from: does not pass while an edit is in stages", async () => {
