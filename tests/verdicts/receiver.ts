@@ -3,9 +3,9 @@
  *
  * @module
  */
+import { InProcess } from "../app/cli/in_process.ts";
 import { type BackEnd, WITHDRAW_AFTER } from "../comparison/back_end.ts";
 import type { Cluster } from "../comparison/cluster_writer.ts";
-import { runCommand } from "../comparison/process.ts";
 import { IstiodReader } from "../comparison/readers.ts";
 import { Replica } from "../comparison/replica.ts";
 import type { Time } from "../comparison/simulation.ts";
@@ -20,6 +20,12 @@ const TRUST_DOMAIN = "example.org";
 
 /** A certificate that expires within 30 days would be a problem in the status. */
 const FAR_AHEAD = "20490101000000Z";
+
+/**
+ * A single receiver answers a join after its next poll of the records, so the clock runs meanwhile,
+ * but well within the command's timeout. Milliseconds.
+ */
+const MAX_ADVANCE = 5000;
 
 export function sourceOf(site: SiteName): string {
   return `spiffe://${TRUST_DOMAIN}/edge/${site}`;
@@ -74,13 +80,17 @@ export class Receiver extends AsyncDisposableStack {
     const rights = machine === "first" ? ["--namespace", NAMESPACE, ...hosts] : ["--second"];
     const invite = ["invite", site, ...rights, "--address", this.#address, "-o", "json", ...flags];
     const { token } = JSON.parse(await this.#succeed(invite));
-    // A single receiver polls for invitations.
-    await this.#time.sleep(1000);
     await this.#succeed(["join", token, "--dir", this.#folder.at(`${site}-${machine}`)]);
   }
 
   async #succeed(args: readonly string[]): Promise<string> {
-    const { ended, stdout, stderr } = await runCommand(this.#time, args);
+    const command = new InProcess(args);
+    const stopAt = Date.now() + MAX_ADVANCE;
+    await this.#time.until(`pinnace ${args[0]} has ended`, async () => {
+      if (Date.now() < stopAt) await this.#time.sleep(5);
+      return command.ended !== undefined;
+    });
+    const { ended, stdout, stderr } = command;
     if (!ended!.success) throw new Error(`pinnace ${args[0]} has failed:\n${stdout}${stderr}`);
     return stdout;
   }
