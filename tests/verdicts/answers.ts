@@ -55,7 +55,9 @@ export async function preview(deployment: Deployment): Promise<Preview> {
   const failing = json.sites.filter(({ result }: Json) => result === "fails")
     .map(({ name, problems }: Json) => [name, JSON.stringify(problems)]);
   const unknown = json.sites.map(({ name, unknown }: Json) => [name, unknown.join("; ")]);
-  return { ...gateOf(passes, failing), unknown: new Map(unknown) };
+  const gate = gateOf(passes, failing);
+  const text = `${gate.text}\nnot known: ${unknown.join(" | ")}`;
+  return { ...gate, text, unknown: new Map(unknown) };
 }
 
 /** Returns the sites that `fleet --problems` lists, with their problems. */

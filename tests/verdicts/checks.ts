@@ -55,15 +55,20 @@ export function* checkFleetWait(truth: Truth, gate: FleetGate): Faults {
   });
 }
 
-/** The preview was made before the merge, and assumes that every site fetches its folder. */
+/**
+ * The preview was made before the merge, and assumes that every site fetches its folder. It
+ * may miss a difference whose cause it has named as unknown.
+ */
 export function* checkPreview(truth: Truth, gate: Preview): Faults {
   if (!truth.sites.every((site) => truth.hasFetched(site))) return;
   const isForeseeable = (site: SiteName, service: string) => {
     const { pods, folder } = truth.state.get(site)!;
+    const unknown = gate.unknown.get(site) ?? "";
+    if (folder.flaw === "cut" && unknown.includes("cut-off")) return false;
     const dependsOnCluster = service === nameOf(site, "orders")
       ? pods !== "absent"
       : service === nameOf(site, "extra") && folder.flaw === "denied";
-    return !dependsOnCluster || !gate.unknown.get(site)?.includes("cluster");
+    return !dependsOnCluster || !unknown.includes("cluster");
   };
   yield* checkSites(truth, gate, {
     mustFail: (site) => truth.ofSite(site).keys().some((one) => isForeseeable(site, one)),

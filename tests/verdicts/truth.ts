@@ -106,15 +106,11 @@ export class Truth {
       ...this.#withdrawnCalls(site),
       ...servedCalls(this.#objects, site, pods),
     ]);
-    const { orders } = folder.services;
-    // The gateway follows `toCluster`, but not `split`.
-    if (this.state.get(site)!.gateway && orders?.toCluster !== undefined) {
-      const call = `${hostOf(nameOf(site, "orders"))}:${GATEWAY_PORT}`;
-      const viaGateway = `${call} from the gateway`;
-      if (wanted.has(call)) {
-        wanted.set(viaGateway, wanted.get(call)!);
-        served.set(viaGateway, gatewayCalls(this.#objects, site, pods));
-      }
+    const viaGateway = this.#wantedViaGateway(site, folder);
+    if (viaGateway !== undefined) {
+      const call = `${hostOf(nameOf(site, "orders"))} from the gateway`;
+      wanted.set(call, viaGateway);
+      served.set(call, gatewayCalls(this.#objects, site, pods));
     }
     const differences = new Map<string, string>();
     for (const call of new Set([...wanted.keys(), ...served.keys()])) {
@@ -127,6 +123,18 @@ export class Truth {
       );
     }
     return differences;
+  }
+
+  /**
+   * The gateway's calls follow `toCluster`, but not `split`. Nothing can divide the application's own
+   * route, so a share below 100 is not in effect there even while no pod is ready.
+   */
+  #wantedViaGateway(site: SiteName, folder: Folder): string | undefined {
+    const { gateway, pods } = this.state.get(site)!;
+    const share = folder.services.orders?.toCluster;
+    if (gateway === undefined || share === undefined) return undefined;
+    return wantedCalls(servicesOf(site, folder), site, share < 100 ? "ready" : pods)
+      .get(`${hostOf(nameOf(site, "orders"))}:${GATEWAY_PORT}`);
   }
 
   /** Over xds://, nothing watches the pods, so they are deployed while the folder sends them calls. */
