@@ -17,7 +17,7 @@ for (const mode of MODES) {
     const [port, ownPort] = freePorts(2) as [number, number];
     const config = (...names: string[]) => ({
       push: { quiet: "10ms", guard: 1 },
-      services: names.map((name) => ({ name, ports: [`${port}/HTTP`], endpoints: ["127.0.0.1"] })),
+      services: names.map((name) => ({ name, ports: [`${port}/HTTP`], endpoints: ["127.0.0.2"] })),
     });
     const clusterOf = (name: string) => cluster(port, `${name}.default.svc.cluster.local`);
     await using pinnace = await Pinnace.start(config("kept"));

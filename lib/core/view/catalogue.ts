@@ -28,6 +28,7 @@ import type {
 } from "./served_service.ts";
 import { hostGroups } from "./host_groups.ts";
 import { HostOwners } from "./host_owners.ts";
+import { OwnListeners } from "./own_listeners.ts";
 import { onAllPorts } from "./service_of_entry.ts";
 import { readService } from "./read_service.ts";
 import { UnmatchedVirtualServices } from "./rules/unmatched_virtual_services.ts";
@@ -62,6 +63,7 @@ export class CatalogueBuilder {
   readonly #groups = new Map<string, readonly HostGroup[]>();
   readonly #traffic: TrafficRules;
   readonly #workloads = new Workloads();
+  readonly #ownListeners = new OwnListeners();
   /** From each key to the hosts outside it that it routes to. */
   readonly #destinations = new Relation();
   readonly #unmatched: UnmatchedVirtualServices;
@@ -150,7 +152,8 @@ export class CatalogueBuilder {
     this.#changedHosts.clear();
   }
 
-  #next(context: ViewContext): Catalogue {
+  #next(base: ViewContext): Catalogue {
+    const context = this.#ownListeners.update(base, this.#served, this.#made);
     const services = this.#served = withValues(this.#served, this.#made);
     this.#made.clear();
     const before = this.#catalogue;

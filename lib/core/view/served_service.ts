@@ -146,4 +146,6 @@ export interface ViewContext {
   /** `defaults.addresses`. */
   readonly addressRange?: string;
   readonly envoy: EnvoySettings;
+  /** The ports of Envoy's listeners that an endpoint at `envoy.bind` has too. */
+  readonly loopingPorts?: readonly number[];
 }

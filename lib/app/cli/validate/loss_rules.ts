@@ -68,6 +68,7 @@ export const LOSS_RULES: Readonly<Record<string, LossRule>> = {
   "view/dynamic-dns-port": { field: "ports" },
   "view/round-robin-endpoints": { field: "endpoints" },
   "view/endpoint-address": { field: "endpoints" },
+  "view/own-listener": { field: "endpoints" },
   "view/repeated-endpoint": { field: "endpoints", hint: "list it once, with a weight" },
   "view/drain-ignored": { field: "endpoints", hint: "drain fewer endpoints at a time" },
   "view/grpc-wildcard-host": { field: "hosts" },

@@ -1,6 +1,7 @@
 /** Builds Envoy clusters: one for each service port, and one for each subset on that port. */
 import type { Resource } from "../../../base/model/resource.ts";
 import type { Service, ServicePort } from "../../../base/model/service.ts";
+import { formatHostPort } from "../../../base/util/host_port.ts";
 import {
   type Cluster,
   clusterCodec,
@@ -8,7 +9,9 @@ import {
   forwardProxyClusterCodec,
   type Partially,
 } from "../../../base/wire/messages.ts";
+import { reachesBind } from "../own_listeners.ts";
 import type { ViewContext } from "../served_service.ts";
+import { endpointPort } from "../shared/group_endpoints.ts";
 import { clusterName } from "../shared/names.ts";
 import { endpointsWith } from "../shared/served_parts.ts";
 import type { DestinationHost, RoutedService } from "../shared/targets.ts";
@@ -37,13 +40,13 @@ export function clustersOf(
   context: ViewContext,
   endpointsOnly: boolean,
 ): Clusters {
-  const parts: [string, Service["endpoints"]][] = [["", service.endpoints]];
+  const { usable, issues } = withoutOwnListener(service, port, context);
+  const parts: [string, Service["endpoints"]][] = [["", usable]];
   for (const [subset, labels] of traffic.subsets) {
-    parts.push([subset, endpointsWith(service.endpoints, labels)]);
+    parts.push([subset, endpointsWith(usable, labels)]);
   }
   const clusters: Resource[] = [];
   const assignments: Resource[] = [];
-  const issues: ViewIssue[] = [];
   const policies = traffic.policies?.get(service.hosts[0]!);
   for (const [subset, endpoints] of parts) {
     const name = clusterName(service.hosts[0]!, port.number, subset);
@@ -69,6 +72,28 @@ export function clustersOf(
     }));
   }
   return { clusters, assignments, issues };
+}
+
+function withoutOwnListener(
+  { endpoints }: Service,
+  port: ServicePort,
+  { envoy: { bind }, loopingPorts = [] }: ViewContext,
+): { readonly usable: Service["endpoints"]; readonly issues: ViewIssue[] } {
+  if (loopingPorts.length === 0) return { usable: endpoints, issues: [] };
+  const { looping = [], usable = [] } = Object.groupBy(
+    endpoints,
+    (one) =>
+      reachesBind(one.address, bind) && loopingPorts.includes(endpointPort(one, port) ?? 0)
+        ? "looping"
+        : "usable",
+  );
+  const issues = looping.map((one) => ({
+    rule: "view/own-listener",
+    message:
+      `${formatHostPort(one.address, endpointPort(one, port)!)} is omitted, because that is ` +
+      "Envoy's own listener; set `envoy.portOffset`, or move the backend to another port",
+  }));
+  return { usable, issues };
 }
 
 /** Only the mesh issues such a certificate, and without one Envoy would connect in plaintext. */
