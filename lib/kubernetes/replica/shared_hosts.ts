@@ -6,6 +6,7 @@
 import type { ReplicaContext } from "./delivery.ts";
 import { removeExposedMembers } from "./absent_tls.ts";
 import { AbsentPlacements } from "./absent_placements.ts";
+import { SuspendedEntries } from "./suspended_entries.ts";
 import { planWithdrawal, type SharedEntry } from "./sharing/withdrawal.ts";
 import { listSharedHosts } from "./sharing/list_hosts.ts";
 import { SharedEntries } from "./sharing/shared_entries.ts";
@@ -43,6 +44,7 @@ export class SharedHosts {
   readonly #startedAt: number;
   readonly #entries: SharedEntries;
   readonly #placements: AbsentPlacements;
+  readonly #suspended: SuspendedEntries;
   /** The state of the sites for which each entry last needed no change. */
   readonly #settled = new WeakMap<SharedEntry, string>();
   #failures: readonly Finding[] = [];
@@ -60,6 +62,7 @@ export class SharedHosts {
     this.#startedAt = cluster.clock.now();
     this.#entries = new SharedEntries(cluster.objects);
     this.#placements = new AbsentPlacements(context);
+    this.#suspended = new SuspendedEntries(cluster);
     cluster.subscribe((live) => this.#entries.changed(live));
     cluster.repeat(() => this.#check(), CHECK_INTERVAL);
   }
@@ -136,6 +139,7 @@ export class SharedHosts {
       });
     }
     failures.push(...await this.#placements.remove(entries));
+    failures.push(...await this.#suspended.resume(entries));
     failures.push(...await removeExposedMembers(entries, this.#context));
     this.#failures = failures;
     if (failures.length > 0) this.#nextWrite = this.#context.cluster.clock.now() + RETRY_AFTER;

@@ -65,6 +65,11 @@ export function isSameDefinition(a: Definition, b: Definition): boolean {
   return a.id === b.id && a.unshareable === b.unshareable;
 }
 
+export function differsOnlyInResolution(a: Definition, b: Definition): boolean {
+  const rest = ({ hosts, ports, location }: Definition) => JSON.stringify([hosts, ports, location]);
+  return a.resolution !== b.resolution && rest(a) === rest(b);
+}
+
 /** Returns the reason why two entries cannot be merged, or undefined if they can. */
 export function describeDifference(a: Definition, b: Definition): string | undefined {
   if (a.id === b.id) return a.unshareable ?? b.unshareable;

@@ -37,8 +37,8 @@ export interface Offer {
   readonly isLocal?: boolean;
   /**
    * The definitions under which the site's endpoints can be served, the preferred one first. All
-   * have the same hosts. There are none if the site has removed the entry, and two if a tunnel has
-   * replaced the names of its endpoints with an address.
+   * have the same hosts. There are none if the site has removed the entry, and two if it has no
+   * endpoints, or if a tunnel has replaced their names with an address.
    */
   readonly wanted: readonly Definition[];
   /** Whether the back end can keep the site's previous version while this one is blocked. */

@@ -145,7 +145,7 @@ class Claims {
     if (offer.isLocal || offer.endpoints !== "none") return false;
     const [host = ""] = hostsOf(offer);
     return this.#states.get(host).values()
-      .filter(({ definition }) => definition.resolution === "STATIC" && !definition.unshareable)
+      .filter(({ definition }) => definition.resolution !== "NONE" && !definition.unshareable)
       .some(({ owner, definition }) => owner !== offer.site && accepts(offer, definition));
   }
 

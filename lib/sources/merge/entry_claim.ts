@@ -56,7 +56,9 @@ const summarize = cachedByIdentity((resource: Resource): Summary => {
   // An edge can send the annotation too, so the endpoints must be valid in a DNS entry.
   const hasOnlyAddresses = entry.resolution === "STATIC" &&
     entry.endpoints.every(({ address }) => !address.startsWith("unix://"));
-  if (RESOLVED_AT_SITE_ANNOTATION in annotations && hasOnlyAddresses) {
+  // A drained service is STATIC, whatever its endpoints were.
+  const mayBeNamed = RESOLVED_AT_SITE_ANNOTATION in annotations || !fields.hasEndpoints;
+  if (mayBeNamed && hasOnlyAddresses) {
     wanted.push(define({ ...fields, resolution: "DNS", hasEndpoints: true }));
   }
   return { wanted, endpoints: healthOf(entry.endpoints) };

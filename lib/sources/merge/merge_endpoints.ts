@@ -42,7 +42,8 @@ export function mergeEndpoints(
   { resolution, isIsolated }: { readonly resolution: string; readonly isIsolated: boolean },
 ): Resource {
   const own = decode(first);
-  const base = resolution === "DNS"
+  // Without endpoints, a DNS entry would lead to the host's own name.
+  const base = resolution === "DNS" && bySource.values().some((all) => all.length > 0)
     ? { ...own, entry: { ...own.entry, resolution } as const }
     : own;
   if (!isIsolated) {

@@ -15,6 +15,21 @@ import { isGone, type LiveObject, summarizeDesired } from "../../sink/live/objec
 import { mappings, SELECTOR_KEY } from "../../sink/live/spec_summary.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { decodeEntry } from "../../../base/wire/decode_entry.ts";
+import { editEntry } from "../../../core/snapshot/endpoints.ts";
+
+const drainedForms = new WeakSet<Resource>();
+
+/**
+ * A drained service is STATIC, whatever its endpoints were. Returns the form in which it shares a
+ * host with DNS endpoints, or undefined if it is not drained. That form must get a selector.
+ */
+export const drainedDnsFormOf = cachedByIdentity((sent: Resource): Resource | undefined => {
+  const { resolution, unshareable } = definitionOf(sent);
+  if (resolution !== "STATIC" || unshareable || summarizeDesired(sent).hasEndpoints) return;
+  const form = editEntry(sent, decodeEntry(sent)!, { resolution: "DNS" });
+  drainedForms.add(form);
+  return form;
+});
 
 /**
  * Returns the definition of a sent entry. Its ID is the value of the entry's selector, so an
@@ -24,7 +39,7 @@ export const definitionOf = cachedByIdentity((resource: Resource): Definition =>
   const { hosts, annotations, invalid, problem, hasSelector = false } = summarizeDesired(resource);
   const entry = decodeEntry(resource)?.entry;
   const { ports = [], resolution = "NONE", location = "", endpoints = [] } = entry ?? {};
-  const hasEndpoints = endpoints.length > 0;
+  const hasEndpoints = endpoints.length > 0 || drainedForms.has(resource);
   const fields = { hosts, ports, resolution, location, hasSelector, hasEndpoints };
   const definition = define({ ...fields, oneSiteKey: oneSiteKeyOf(annotations) });
   const hasSocket = endpoints.some(({ address }) => address.startsWith("unix://"));
@@ -56,15 +71,22 @@ export function isShareable(live: LiveObject): boolean {
 /** Returns the definition of an entry with a {@link sharedIdOf}. Edits by others keep that ID. */
 export const liveDefinitionOf = cachedByIdentity((entry: LiveObject): Definition => {
   const { ports, resolution = "NONE", location = "MESH_EXTERNAL" } = JSON.parse(entry.spec);
-  const definition = define({
+  const fields = {
     hosts: entry.hosts,
     ports: mappings(ports).map(({ number, protocol = "", name }) => {
       return { number: Number(number), protocol: String(protocol), name: String(name) };
     }),
-    resolution,
     location,
     hasSelector: false,
     hasEndpoints: true,
-  });
-  return { ...definition, id: sharedIdOf(entry)!, unshareable: undefined };
+  };
+  const id = sharedIdOf(entry)!;
+  const stored = define({ ...fields, resolution });
+  const named = stored.id === id ? undefined : define({ ...fields, resolution: "DNS" });
+  return { ...named?.id === id ? named : stored, id, unshareable: undefined };
 });
+
+/** Whether a shared DNS entry is STATIC for lack of endpoints (`sink/write/last_workloads.ts`). */
+export function isSuspended(entry: LiveObject): boolean {
+  return !entry.isDns && isShareable(entry) && liveDefinitionOf(entry).resolution === "DNS";
+}

@@ -132,10 +132,11 @@ export function readSites(
     };
   };
   const members = [...serving].filter(([site]) => site !== owner.site);
-  // Sites that wait to join only help to choose between the tunnelled and the DNS form of an
+  // Sites that wait to join only help to choose between the STATIC and the DNS form of an
   // unchanged entry. They must not compete for the entry.
   const waiting = (isChange ? [] : proposals).flatMap(({ bySite }) => [...bySite])
-    .filter(([site, [first]]) => site !== owner.site && !serving.has(site) && !first!.tunnel)
+    .filter(([site]) => site !== owner.site && !serving.has(site))
+    .filter(([, [first]]) => !first!.tunnel || serving.size === 0)
     // Those that another entry selects are served already.
     .filter(([, [first]]) => entriesOf(objects, first!).length === 0);
   return {

@@ -29,10 +29,19 @@ import { HAS_SIBLING, staysInline } from "../../sink/plan/sibling_entries.ts";
 import type { WriteStep } from "../../sink/plan/step.ts";
 import { deletesFor, type WorkloadObstacle } from "../../sink/workloads/changes.ts";
 import type { WorkloadGenerator } from "../../sink/workloads/generate.ts";
+import { differsOnlyInResolution } from "../../../sources/hosts/definition.ts";
 import { isOfRegistry, isOutOfService, SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { definitionMark, emptyMark, leaveMark, moveMark } from "../lease_offers.ts";
 import { marksOfSent } from "./copies.ts";
-import { definitionOf, isShareable, sharedIdOf, tunnelledIdOf } from "./definition.ts";
+import {
+  definitionOf,
+  drainedDnsFormOf,
+  isShareable,
+  isSuspended,
+  liveDefinitionOf,
+  sharedIdOf,
+  tunnelledIdOf,
+} from "./definition.ts";
 import { withDnsResolution } from "../../sink/judge/grouped_entries.ts";
 import {
   awaitsHandover,
@@ -57,6 +66,7 @@ import {
 import { findLackingRule } from "./member_tls.ts";
 import { belongsTo, entriesWithHosts, hasMembers, workloadsOf } from "./members.ts";
 import { sentFor } from "./shared_tls.ts";
+import { sharedEntryOf } from "./suspension.ts";
 import { continues, type DecidedEntry, decideEntry, type SiteInput } from "./site_verdict.ts";
 import { type ServedEntryState, SiteWorkloads } from "./site_workloads.ts";
 
@@ -246,9 +256,11 @@ export class SiteEntries {
     return { name, own, current: current ?? inherited, inherited, workloads };
   }
 
-  /** Returns the entry, and for a tunnelled one also its form with the file's `resolution: DNS`. */
+  /** Returns the entry, and for a drained or tunnelled one also its form with `resolution: DNS`. */
   #formsOf(sent: Resource): Resource[] {
     const { resolvedAtSite, dnsForms } = this.#input;
+    const drained = drainedDnsFormOf(sent);
+    if (drained !== undefined) return [sent, drained];
     if (!resolvedAtSite?.has(sent.name)) return [sent];
     return [sent, dnsForms?.get(sent.name) ?? withDnsResolution(sent)];
   }
@@ -339,7 +351,10 @@ export class SiteEntries {
       wanted,
       namespaceOf(name),
     );
-    const action = { is: "owner", entry: generated.entry } as const;
+    const action = {
+      is: "owner",
+      entry: sharedEntryOf(generated, served, this.#input.objects),
+    } as const;
     if (!current && this.#replacesSharedEntry(wanted) && isIncomplete(steps, obstacle)) {
       return awaitWorkloads(name, steps, obstacle);
     }
@@ -409,7 +424,8 @@ export class SiteEntries {
       return { action, steps: this.#keep(served, wanted) };
     }
     const isRenamed = this.#oldMemberships.has(rival);
-    const isAsking = !current && (isRenamed || this.#differsByTunnel(wanted, rival));
+    const isAsking = !current &&
+      (isRenamed || this.#differsByTunnel(wanted, rival) || this.#differsByDrain(wanted, rival));
     // The owner may return to these ports without TLS, and its entry would then select them at once.
     if (!current && !isAsking && this.#hasTlsFor(wanted)) {
       return { action, steps: deletesFor(served.workloads) };
@@ -431,6 +447,13 @@ export class SiteEntries {
     return workloadsOf(this.#input.objects, rival).some(({ tunnel }) => tunnel !== undefined);
   }
 
+  /** Whether another site's entry has no endpoints, and so may take the resolution of these. */
+  #differsByDrain(wanted: Resource, rival: LiveObject): boolean {
+    if (!differsOnlyInResolution(definitionOf(wanted), liveDefinitionOf(rival))) return false;
+    this.readsMembers = true;
+    return !workloadsOf(this.#input.objects, rival).some(() => true);
+  }
+
   #keep(served: ServedEntryState, sent: Resource | undefined): WriteStep[] {
     const formInForce = (entry: Resource): Resource =>
       this.#formsOf(entry).find((one) => this.#hasResolutionOf(served.current, one)) ?? entry;
@@ -438,8 +461,9 @@ export class SiteEntries {
   }
 
   #hasResolutionOf(entry: LiveObject | undefined, form: Resource): boolean {
-    return entry !== undefined &&
-      JSON.parse(entry.spec).resolution === definitionOf(form).resolution;
+    if (entry === undefined) return false;
+    const resolution = isSuspended(entry) ? "DNS" : JSON.parse(entry.spec).resolution;
+    return resolution === definitionOf(form).resolution;
   }
 
   #isNameTaken(name: string): boolean {

@@ -4,6 +4,7 @@
  * in `sources/hosts/`, where each site's version of the entry is called an "offer".
  */
 import { decideHost } from "../../../sources/hosts/decide_host.ts";
+import type { Definition } from "../../../sources/hosts/definition.ts";
 import { findHeirs } from "../../../sources/hosts/heirs.ts";
 import { accepts, type EndpointCondition, hostsOf } from "../../../sources/hosts/offer.ts";
 import type { SiteVerdict } from "../../../sources/hosts/verdict.ts";
@@ -12,7 +13,7 @@ import type { ObjectIndex } from "../../sink/live/object_index.ts";
 import { type LiveObject, ownerLabel, summarizeDesired } from "../../sink/live/objects.ts";
 import type { SharingInput } from "../../sink/plan/site_planner.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
-import { definitionOf, isShareable, liveDefinitionOf } from "./definition.ts";
+import { definitionOf, isShareable, liveDefinitionOf, sharedIdOf } from "./definition.ts";
 import { entriesWithHosts, hasMembers } from "./members.ts";
 import {
   type ClusterOffer,
@@ -51,7 +52,7 @@ export function decideEntry(
     edits: current?.owner === label ? current.name : undefined,
     // If two sites have created an entry at once, the plan finds the one that must go.
     seniority: 0,
-    wanted: forms.map(definitionOf),
+    wanted: inOrderOfPreference(forms, current),
     canWait: true,
     endpoints: endpointsOf(forms[0]!),
     presence: "connected",
@@ -91,6 +92,17 @@ export function decideEntry(
     },
   );
   return { offer, verdict: verdicts.get(offer)!, readsMembers: entries.values().some(mayChange) };
+}
+
+/** A drained entry keeps its definition, so that other sites can return while its owner is away. */
+function inOrderOfPreference(
+  forms: readonly Resource[],
+  current: LiveObject | undefined,
+): Definition[] {
+  const wanted = forms.map(definitionOf);
+  const isKept = endpointsOf(forms[0]!) === "none" && current !== undefined &&
+    sharedIdOf(current) === wanted.at(-1)!.id;
+  return isKept ? wanted.reverse() : wanted;
 }
 
 /** Returns the offer with which the site's entry continues, if `offer` reuses its name for other hosts. */

@@ -9,10 +9,11 @@ import type { WithdrawalReason } from "../../../sources/hosts/verdict.ts";
 import { isWithdrawn } from "../../sink/live/index_keys.ts";
 import type { ObjectIndex } from "../../sink/live/object_index.ts";
 import type { LiveObject } from "../../sink/live/objects.ts";
+import { isSuspended } from "./definition.ts";
 import { workloadsOf } from "./members.ts";
 import { type EntryOffers, groupBySite, readSites, REPLICA_POLICY } from "./offers.ts";
 
-/** An entry that has members, or withdrawn endpoints. */
+/** An entry that has members, or withdrawn or suspended endpoints. */
 export interface SharedEntry {
   readonly live: LiveObject;
   readonly offers: EntryOffers;
@@ -32,7 +33,9 @@ export interface WithdrawalInput {
 /** Reads an entry's sites. Returns undefined if there is nothing to withdraw or restore. */
 export function readSharedEntry(objects: ObjectIndex, live: LiveObject): SharedEntry | undefined {
   const all = workloadsOf(objects, live).toArray();
-  if (!all.some((one) => one.owner !== live.owner || isWithdrawn(one))) return undefined;
+  const needsCare = (one: LiveObject): boolean =>
+    one.owner !== live.owner || isWithdrawn(one) || isSuspended(live);
+  if (!all.some(needsCare)) return undefined;
   const bySite = groupBySite(all.filter(({ tunnel }) => !tunnel || tunnel.address));
   const withdrawn = new Map<SiteName, WithdrawalReason>();
   for (const [site, workloads] of bySite) {

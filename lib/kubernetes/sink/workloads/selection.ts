@@ -1,6 +1,6 @@
 /** Finds the generated WorkloadEntries that a ServiceEntry selects, and the reverse. No I/O. */
 import { namespaceOf } from "../../../base/model/resource.ts";
-import { selectorKey, WITHDRAWN, workloadsKey } from "../live/index_keys.ts";
+import { isWithdrawn, selectorKey, WITHDRAWN, workloadsKey } from "../live/index_keys.ts";
 import type { ObjectIndex } from "../live/object_index.ts";
 import { isGone, type LiveObject, parentOf } from "../live/objects.ts";
 import { SELECTOR_KEY } from "../live/spec_summary.ts";
@@ -22,4 +22,10 @@ export function workloadsFor(
 ): IteratorObject<LiveObject> {
   return objects.find(workloadsKey(namespace, id)).values()
     .filter((one) => one.owner !== undefined && parentOf(one) !== undefined && !isGone(one));
+}
+
+/** Whether a generated WorkloadEntry has its selected label: it is not withdrawn, nor its tunnel down. */
+export function isSelected(workload: LiveObject): boolean {
+  const { selectedAs, tunnel } = workload;
+  return selectedAs !== undefined && !isWithdrawn(workload) && (!tunnel || Boolean(tunnel.address));
 }

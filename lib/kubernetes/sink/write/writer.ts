@@ -39,6 +39,7 @@ import { KEPT_KEY, withKept } from "../live/kept_addresses.ts";
 import { unmarking } from "../live/managers.ts";
 import { serviceRangesOf } from "../live/service_ranges.ts";
 import { inheritanceOf } from "./address_heirs.ts";
+import { startLeaving } from "./last_workloads.ts";
 import { EMPTIED_LABEL, labelIfEmptied, mustLoseLabel } from "../plan/emptied_entries.ts";
 
 /** A failed request. */
@@ -182,6 +183,9 @@ export class Writer {
     const { resources, objects } = this.#cluster;
     try {
       if (!await this.#isStillDue(live)) return undefined;
+      using leave = isDryRun ? undefined : startLeaving(live, objects);
+      const suspension = await this.#suspend(leave?.emptied);
+      if (suspension !== "updated") return suspension;
       await resources.client.call({
         method: "DELETE",
         path: this.#pathOf(live),
@@ -234,8 +238,11 @@ export class Writer {
   }
 
   /** Gives tunnelled endpoints another entrance, or removes them. Also updates `addedNames`. */
-  move(live: LiveObject, entrance: Entrance | undefined): Promise<UpdateResult> {
-    return this.#resultOf(
+  async move(live: LiveObject, entrance: Entrance | undefined): Promise<UpdateResult> {
+    using leave = entrance ? undefined : startLeaving(live, this.#cluster.objects);
+    const suspension = await this.#suspend(leave?.emptied);
+    if (suspension !== "updated") return suspension;
+    return await this.#resultOf(
       live,
       this.#replaceSpec(live, this.#place(plannedOf(live), entrance, live.kept)),
     );
@@ -245,6 +252,14 @@ export class Writer {
   replace(live: LiveObject, spec: PlannedObject["spec"]): Promise<UpdateResult> {
     const placed = this.#place({ ...plannedOf(live), spec }, entranceOf(live.tunnel), live.kept);
     return this.#resultOf(live, this.#replaceSpec(live, placed));
+  }
+
+  async #suspend(entries: readonly LiveObject[] = []): Promise<UpdateResult> {
+    for (const entry of entries) {
+      const result = await this.update(entry, { spec: { resolution: "STATIC" } });
+      if (result !== "updated") return result;
+    }
+    return "updated";
   }
 
   /** The precondition may take a request of its own, during which the cluster can change. */

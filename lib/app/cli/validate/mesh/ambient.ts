@@ -1,5 +1,8 @@
 /** Reports what clients in ambient mode lose. */
 import { Multimap } from "../../../../base/util/indexes/multimap.ts";
+import { LabelledItems } from "../../../../base/util/indexes/label_indexes.ts";
+import { namespaceOf } from "../../../../base/model/resource.ts";
+import { readWorkloadLabels } from "../../../../base/wire/entry_head.ts";
 import { matchesPattern } from "../../../../base/util/pattern.ts";
 import { type Problem, warning } from "../../../../core/config/problem.ts";
 import { suppliedHosts } from "../../../../core/config/supplied_hosts.ts";
@@ -43,7 +46,7 @@ export function ambientFindings(read: ReadConfig, entries: readonly ValidatedEnt
           : defaults.exportTo ?? [],
       ),
   );
-  return [...local, ...supplied, ...checkRules(read, entries)];
+  return [...local, ...supplied, ...checkRules(read, entries), ...checkSelectors(read, entries)];
 }
 
 function hasWaypoint({ labels }: ValidatedEntry): boolean {
@@ -95,6 +98,28 @@ function* checkEndpoints({ owner, endpoints }: ValidatedEntry): Iterable<Problem
     }
     seen.add(address);
     lastNetwork = network || lastNetwork;
+  }
+}
+
+/** The selector may be meant for pods, but those can all be gone too. */
+function* checkSelectors(read: ReadConfig, entries: readonly ValidatedEntry[]): Iterable<Finding> {
+  const workloads = new LabelledItems();
+  for (const { kind, name, resource: { bytes } } of read.manifests) {
+    if (kind !== "WorkloadEntry") continue;
+    workloads.add(name, namespaceOf(name), Object.fromEntries(readWorkloadLabels(bytes)));
+  }
+  for (const { owner, namespace, resolution, workloadSelector } of entries) {
+    if (resolution !== "DNS" && resolution !== "DNS_ROUND_ROBIN") continue;
+    if (!workloadSelector || workloads.hasAny(namespace, workloadSelector)) continue;
+    const message =
+      `the selector matches no WorkloadEntry in these files, and an empty ${resolution} ` +
+      "entry crashes an istiod that has a waypoint, before 1.30.9, 1.31.5 and 1.32.1";
+    const hint = "add the WorkloadEntries, or write `resolution: STATIC` if it selects pods or IPs";
+    yield place(
+      read,
+      owner,
+      warning("ambient/empty-dns-entry", ["workloadSelector"], message, hint),
+    );
   }
 }
 
