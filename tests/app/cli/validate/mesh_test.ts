@@ -65,6 +65,21 @@ Deno.test("validate --as ambient: reports the misread endpoints of manifests onl
   assertEquals(await warnings(`services:\n- name: a\n${spec}\n`, "ambient"), []);
 });
 
+Deno.test("validate --as ambient: reports a DNS entry that selects nothing", async () => {
+  const entry = (resolution: string) =>
+    manifest(
+      "ServiceEntry",
+      `  hosts: [a.test]
+  ports: [{ name: http, number: 80, protocol: HTTP }]
+  resolution: ${resolution}
+  workloadSelector: { labels: { app: a } }`,
+    );
+  const workload = manifest("WorkloadEntry", "  address: vm.example.org\n  labels: { app: a }");
+  assertEquals(await warnings(entry("DNS"), "ambient"), ["9 ambient/empty-dns-entry"]);
+  assertEquals(await warnings(entry("DNS") + workload, "ambient"), []);
+  assertEquals(await warnings(entry("STATIC"), "ambient"), []);
+});
+
 Deno.test("validate --as sidecar: reports names without DNS, and captured ports", async () => {
   const text = `include: consul://127.0.0.1:8500
 services:
