@@ -14,7 +14,12 @@ import type { Alert } from "../../base/model/alerts.ts";
 import { type BlockedAt, listBlocked } from "./blocked.ts";
 import type { SinkTunnelStatus } from "../../base/model/tunnel.ts";
 import type { Lag } from "../../core/plugin/sink_member.ts";
-import { describeVerdict, type StandbyVerdict } from "../../base/model/standby.ts";
+import {
+  describeFailoverFault,
+  describeVerdict,
+  type FailoverFault,
+  type StandbyVerdict,
+} from "../../base/model/standby.ts";
 
 export type { Status } from "./status_schema.ts";
 
@@ -66,6 +71,7 @@ interface StatusSink {
     readonly standbyFor?: string;
     readonly isStandby?: true;
     readonly verdict?: StandbyVerdict | undefined;
+    readonly failoverFault?: FailoverFault | undefined;
   }[];
 }
 
@@ -266,17 +272,23 @@ function describeSink(
           reason: truncateError(behind.reason),
         },
       }),
-    links: links.map(({ address, state, attempts, lastError, standbyFor, isStandby, verdict }) => ({
-      address,
-      state: state.kind,
-      ...(state.kind === "waiting"
-        ? { retryAt: timestampOf(state.retryAt) }
-        : { since: timestampOf(state.since) }),
-      attempts,
-      ...omitUndefined({ lastError, standbyFor, isStandby }),
-      ...(isStandby && { verdict: describeVerdict(verdict) }),
-    })),
+    links: links.map(describeLink),
     ...(tunnels && { tunnels: [...tunnels] }),
+  };
+}
+
+function describeLink(link: StatusSink["links"][number]): Status["sinks"][number]["links"][number] {
+  const { address, state, attempts, lastError, standbyFor, isStandby, failoverFault } = link;
+  return {
+    address,
+    state: state.kind,
+    ...(state.kind === "waiting"
+      ? { retryAt: timestampOf(state.retryAt) }
+      : { since: timestampOf(state.since) }),
+    attempts,
+    ...omitUndefined({ lastError, standbyFor, isStandby }),
+    ...(isStandby && { verdict: describeVerdict(link.verdict) }),
+    ...(failoverFault && { failoverFault: describeFailoverFault(failoverFault) }),
   };
 }
 

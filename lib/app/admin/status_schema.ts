@@ -82,6 +82,9 @@ const link = z.object({
   verdict: z.object({ message: z.string(), remedy: z.string().optional() }).optional().describe(
     "The receiver's verdict on a standby. It has a `remedy` if the machine cannot take over.",
   ),
+  failoverFault: z.object({ message: z.string(), remedy: z.string() }).optional().describe(
+    "Set while this machine is served, and the site's other one cannot take over.",
+  ),
   lastError: z.string().optional(),
 });
 

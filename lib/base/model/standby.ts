@@ -15,6 +15,12 @@ const STANDBY_OBSTACLES = ["unreported", "otherFiles", "registry", "cutOff"] as 
 
 export type StandbyObstacle = typeof STANDBY_OBSTACLES[number];
 
+/** The reason why a site with two machines has no failover. */
+export type FailoverFault = StandbyObstacle | "absent";
+
+/** With the feature `failover`, the request for this collection has a {@link FailoverFault}. */
+export const FAILOVER_TYPE = "$failover";
+
 /** A receiver's word to a machine that stands by. */
 export interface StandbyVerdict {
   /** The content of the edition that it has judged. */
@@ -48,6 +54,11 @@ const OBSTACLE_TEXTS: Readonly<Record<StandbyObstacle, ObstacleText>> = {
   cutOff: { fault: "reaches none of its backends", remedy: "check that machine's network" },
 };
 
+export const ABSENT: ObstacleText = {
+  fault: "is not connected",
+  remedy: "start its edge, or run `pinnace check` there",
+};
+
 /** No process has this name. */
 const NO_BOX: Box = { process: "", digest: undefined };
 
@@ -78,6 +89,27 @@ export function obstacleOf(
   return report.reach === "none" ? "cutOff" : undefined;
 }
 
+/** Call it only for a site whose two machines both have a key. */
+export function failoverFaultOf(
+  standby: StandbyContact | undefined,
+  served: ServedEdition | undefined,
+): FailoverFault | undefined {
+  return standby === undefined ? "absent" : obstacleOf(standby, served);
+}
+
+/** Returns undefined for an empty text, and for a fault of a later release. */
+export function parseFailoverFault(text: string | undefined): FailoverFault | undefined {
+  return text === "absent" ? text : STANDBY_OBSTACLES.find((known) => known === text);
+}
+
+/** Returns a fault as the active machine's commands state it. */
+export function describeFailoverFault(
+  cause: FailoverFault,
+): { readonly message: string; readonly remedy: string } {
+  const { fault, remedy } = cause === "absent" ? ABSENT : OBSTACLE_TEXTS[cause];
+  return { message: `the site's other machine ${fault}, so it cannot take over`, remedy };
+}
+
 /**
  * Returns the part of a tunnel's placement that depends on the standby. If the active machine reaches
  * no backend, and the standby cannot take over, no box is served. The standby's tunnel then carries
@@ -89,9 +121,18 @@ export function placeTunnels(
   standby: StandbyContact | undefined,
 ): Pick<TunnelPlacement, "served" | "standbyMachine" | "isStandbyReady"> {
   const isStandbyReady = standby !== undefined && standby.unreadySince === undefined;
-  const reachesBackends = standby?.report?.usesTunnel && standby.report.reach === undefined;
-  const isBypassed = active?.reach === "none" && reachesBackends && !isStandbyReady;
-  return { served: isBypassed ? NO_BOX : served, standbyMachine: standby?.machine, isStandbyReady };
+  const box = isBypassed(active, standby) ? NO_BOX : served;
+  return { served: box, standbyMachine: standby?.machine, isStandbyReady };
+}
+
+/** Whether the tunnel of a standby that cannot take over is used in place of the active machine's. */
+export function isBypassed(
+  active: SiteReport | undefined,
+  standby: StandbyContact | undefined,
+): boolean {
+  const { usesTunnel = false, reach } = standby?.report ?? {};
+  const reachesBackends = usesTunnel && reach === undefined;
+  return active?.reach === "none" && reachesBackends && standby?.unreadySince !== undefined;
 }
 
 /** `revoke` says how to revoke the other machine. Pass it while no machine is served. */

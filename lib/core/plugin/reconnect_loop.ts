@@ -8,7 +8,7 @@ import {
 import type { Clock } from "../../base/util/clock.ts";
 import { errorMessage } from "../../base/util/error_message.ts";
 import { phrasePattern, RECONNECT_PHRASES } from "../../base/model/wire_phrases.ts";
-import type { StandbyVerdict } from "../../base/model/standby.ts";
+import type { FailoverFault, StandbyVerdict } from "../../base/model/standby.ts";
 
 /** The backoff of a link that hurries. A switch must pass two such links within 10 s. */
 const HURRIED_BACKOFF: Backoff = { initial: 1000, max: 3000 };
@@ -35,6 +35,8 @@ export interface LinkStatus {
   readonly isStandby?: true;
   /** The receiver's verdict on the standby's present files, once it has given one. */
   readonly verdict?: StandbyVerdict | undefined;
+  /** Set while this machine is served, and the site's other one could not replace it. */
+  readonly failoverFault?: FailoverFault | undefined;
 }
 
 /** The end of an attempt. */

@@ -10,10 +10,11 @@ import type { Sources } from "../../sources/ingest/sources.ts";
 import type { Admission, Contacts, ReceiverBackend } from "../../sources/receiver/backend.ts";
 
 /** A replica while it is connected to its cluster. */
-export interface ConnectedReplica
-  extends
-    Required<Pick<Admission, "claim" | "refusal" | "refused" | "activeMachineOf">>,
-    Required<Pick<ReceiverBackend, "sharedHosts" | "dryRun" | "withAllSites" | "writersOf">> {
+export interface ConnectedReplica extends
+  Required<
+    Pick<Admission, "claim" | "refusal" | "refused" | "activeMachineOf" | "failoverFaultOf">
+  >,
+  Required<Pick<ReceiverBackend, "sharedHosts" | "dryRun" | "withAllSites" | "writersOf">> {
   contacts(): Contacts;
 }
 

@@ -9,6 +9,7 @@ import type { Log } from "../../base/log/log.ts";
 import type { DryRun } from "../../base/model/dry_run.ts";
 import type { SharedHost, SiteContact } from "../../base/model/fleet.ts";
 import type { Machine } from "../../base/model/machines.ts";
+import type { FailoverFault } from "../../base/model/standby.ts";
 import type { Service } from "../../base/model/service.ts";
 import type { KubernetesSinkSettings, SinkSettings } from "../../base/model/settings.ts";
 import type { TunnelPlacement, TunnelStatus } from "../../base/model/tunnel.ts";
@@ -90,6 +91,10 @@ export class ReplicaBackend implements ReceiverBackend, ReplicaAttachment {
 
   activeMachineOf(source: string): Machine | undefined {
     return this.#connected?.activeMachineOf(source);
+  }
+
+  failoverFaultOf(source: string): FailoverFault | undefined {
+    return this.#connected?.failoverFaultOf(source);
   }
 
   sinkFor(config: SinkSettings): Sink | undefined {

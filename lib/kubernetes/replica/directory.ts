@@ -2,6 +2,7 @@
 import { Multimap } from "../../base/util/indexes/multimap.ts";
 import type { SiteContact } from "../../base/model/fleet.ts";
 import type { Machine } from "../../base/model/machines.ts";
+import { type FailoverFault, failoverFaultOf } from "../../base/model/standby.ts";
 import type { SitePresence } from "../../base/model/shared_hosts.ts";
 import type { ApiClient } from "../api/client.ts";
 import { hasStatus } from "../api/errors.ts";
@@ -21,6 +22,7 @@ import {
   presenceOf,
   recordOf,
   recordsByName,
+  standbyIn,
   stateOf,
 } from "./lease_records.ts";
 import { leaseName, type LeaseObject, ROLE_KEY } from "./lease_rules.ts";
@@ -155,6 +157,12 @@ export class LeaseDirectory {
   activeMachineOf(source: string): Machine | undefined {
     const record = this.records.get(leaseName(source));
     return record && this.holderOf(record) !== undefined ? record.machine : undefined;
+  }
+
+  /** Returns undefined with a {@link problem}, since the standby may be at another replica. */
+  failoverFaultOf(source: string): FailoverFault | undefined {
+    const site = this.#isWatching ? this.#records.get(leaseName(source)) : undefined;
+    return site && failoverFaultOf(standbyIn(this.#records, site, this.now), site.served);
   }
 
   /** Calls `listener` when the Lease of that name, or {@link problem}, may have changed. */

@@ -12,6 +12,7 @@ import type { DryRun } from "../../base/model/dry_run.ts";
 import type { SourceGrants } from "../grants/rights.ts";
 import type { SharedHost, SiteContact, SiteReport } from "../../base/model/fleet.ts";
 import type { Machine } from "../../base/model/machines.ts";
+import type { FailoverFault } from "../../base/model/standby.ts";
 import type { LeadFeed } from "../../base/model/primary.ts";
 import type { Service } from "../../base/model/service.ts";
 import type { TunnelPlacement } from "../../base/model/tunnel.ts";
@@ -121,6 +122,8 @@ export interface Admission {
   tunnelProcessOf?(source: string): string | undefined;
   /** Returns the machine whose stream any replica serves for a source. */
   activeMachineOf?(source: string): Machine | undefined;
+  /** Judges the standby of a site that has two machines. Returns undefined if that is unknown. */
+  failoverFaultOf?(source: string): FailoverFault | undefined;
   /** Returns the machine that a source without a stream was last served from. */
   lastMachineOf?(source: string): Machine | undefined;
   /**

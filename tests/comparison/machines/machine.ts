@@ -7,7 +7,7 @@
 import { Editions } from "../../../lib/app/daemon/fleet/editions.ts";
 import { REPORT_COLLECTION } from "../../../lib/base/model/fleet.ts";
 import type { Machine } from "../../../lib/base/model/machines.ts";
-import type { StandbyVerdict } from "../../../lib/base/model/standby.ts";
+import { FAILOVER_TYPE, type StandbyVerdict } from "../../../lib/base/model/standby.ts";
 import { FEATURES_HEADER } from "../../../lib/base/model/stream_headers.ts";
 import { sha256 } from "../../../lib/base/util/sha256.ts";
 import { flatten, type Message } from "../../../lib/base/wire/compose.ts";
@@ -34,6 +34,7 @@ interface Disk {
 
 class MachineStream extends SiteStream {
   verdict: StandbyVerdict | undefined;
+  failoverFault = "";
   isActive = false;
   /** The last report. */
   sent = "";
@@ -47,7 +48,7 @@ class MachineStream extends SiteStream {
       ? { uris: [`${SOURCE}-${edge.name}`], dnsNames: [] }
       : { uris: [SOURCE], dnsNames: [], machine: edge.name };
     Object.assign(this.peer, { identity });
-    const features = ["verdicts,reports,primaries"];
+    const features = ["verdicts,reports,primaries,failover"];
     Object.assign(this.metadata, { [FEATURES_HEADER]: features, [STREAM_HEADER]: [label] });
   }
 
@@ -56,6 +57,8 @@ class MachineStream extends SiteStream {
     const standby = readStandbyAnswer(request);
     if (request.collection === PRIMARIES_TYPE) {
       this.edge.leads.set(this.signal, parseLead(request.errorDetail?.message)!);
+    } else if (request.collection === FAILOVER_TYPE) {
+      this.failoverFault = request.errorDetail!.message;
     } else if (standby !== undefined) {
       this.verdict = standby.verdict;
       if (standby.verdict) this.edge.editions.judged(this.sink, standby.verdict);

@@ -51,6 +51,20 @@ scenario(
   },
 );
 
+scenario("the active machine is told while the standby cannot take over", async (site) => {
+  const told = async (): Promise<string[]> => {
+    await site.pass(10_000);
+    return SINKS.map((sink) => site.first.streams.get(sink).failoverFault);
+  };
+  assertEquals(await told(), ["", ""]);
+  site.ask(site.first, { files: 2 });
+  assertEquals(await told(), ["otherFiles", "otherFiles"]);
+  site.ask(site.second, { files: 2 });
+  assertEquals(await told(), ["", ""]);
+  site.second.stop();
+  assertEquals(await told(), ["absent", "absent"]);
+});
+
 scenario("a standby that is away is a warning, and then an error", async (site) => {
   await site.pass(300_000);
   site.second.stop();

@@ -56,7 +56,7 @@ async function saysThatItStandsBy(site: Site): Promise<void> {
 async function saysThatItCannotTakeOver(site: Site, remedy: RegExp): Promise<void> {
   await until("its status has the verdict", async () => {
     const status = (await site.command("status")).replace(/\s+/g, " ");
-    assertMatch(status, /standing by, cannot take over.* because it has other files/);
+    assertMatch(status, /standing by, 1 problem.* cannot take over, because it has other files/);
     assertMatch(status, remedy);
     return true;
   });
@@ -87,6 +87,7 @@ export async function takesTurns(receiver: Receiver, name: string, at: number): 
   await first.isServed({ "shop/a": B });
   await isActive(first, "first", OTHER_FILES);
   await saysThatItCannotTakeOver(second, /give it the active machine's files/);
+  await first.shows(/other machine has other\s+files/);
 
   await first[Symbol.asyncDispose]();
   await saysThatItCannotTakeOver(second, /save any change/);

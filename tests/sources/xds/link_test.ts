@@ -14,7 +14,7 @@ Deno.test("pull link: sends the configured headers and the instance name", async
     headers: {
       "x-site": "fra",
       "x-pinnace-instance": "edge-1",
-      "x-pinnace-features": "gzip,digest,verdicts,reports,primaries,probes",
+      "x-pinnace-features": "gzip,digest,verdicts,reports,primaries,probes,failover",
       "x-pinnace-version": VERSION,
     },
   }]);

@@ -1,5 +1,6 @@
 /** The problems between an instance and those that it serves: its ports, sinks and peers. */
 import { BLOCK_CODES, isBlockCode } from "../../../base/model/blocks.ts";
+import { standsBy } from "../../../base/model/standby.ts";
 import { whyDown } from "../../../base/model/tunnel.ts";
 import { lagPrefix } from "../../../base/model/wire_phrases.ts";
 import { duration } from "../../../base/util/display.ts";
@@ -154,6 +155,23 @@ function whyBehind({ behind, links }: Sink, lag: number): Partial<Problem> | und
       return { condition, cause, remedy: undefined, command: undefined };
     default:
       return { severity: "warning", condition, cause };
+  }
+}
+
+/** Either machine of a site has this problem while the standby cannot take over. */
+export function* failoverProblems({ sinks }: Status): Iterable<Problem> {
+  for (const { name, links } of sinks) {
+    const faults = links.flatMap(({ verdict, failoverFault }) => failoverFault ?? verdict ?? []);
+    const fault = faults.find(({ remedy }) => remedy !== undefined);
+    if (fault === undefined) continue;
+    yield {
+      code: "noFailover",
+      severity: standsBy({ links }) ? "error" : "warning",
+      subject: name,
+      label: sinks.length > 1 ? `the sink ${name}` : "",
+      cause: fault.message,
+      remedy: fault.remedy,
+    };
   }
 }
 

@@ -19,6 +19,7 @@ export type ProblemCode =
   | "withheld"
   | "unread"
   | "unacknowledged"
+  | "noFailover"
   | "peerRefused"
   | "sourceRejected"
   | "site"

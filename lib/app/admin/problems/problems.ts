@@ -7,7 +7,7 @@
 import type { Status } from "../status_schema.ts";
 import { alertProblems } from "./alerts.ts";
 import { certificateProblems } from "./certificates.ts";
-import { peerProblems, servingProblems, sinkProblems } from "./delivery.ts";
+import { failoverProblems, peerProblems, servingProblems, sinkProblems } from "./delivery.ts";
 import { configProblems, findingProblems } from "./findings.ts";
 import { type Problem, statementOf } from "./problem.ts";
 import { backendProblems, blockProblems, filterProblems } from "./services.ts";
@@ -28,6 +28,7 @@ export function problemsOf(status: Status, now: number): Problem[] {
     ...findingProblems(status),
     ...servingProblems(status),
     ...sinkProblems(status, now),
+    ...failoverProblems(status),
     ...peerProblems(status),
     ...sourceProblems(status),
     ...siteProblems(status),

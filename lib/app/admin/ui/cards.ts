@@ -38,6 +38,7 @@ const TITLES: Readonly<Partial<Record<ProblemCode, string>>> = {
   finding: "A finding needs attention",
   withheld: "Peers are not being served",
   unread: "Nothing reads this receiver",
+  noFailover: "The standby cannot take over",
   unacknowledged: "A peer is behind",
 };
 

@@ -44,8 +44,27 @@ function apply(page) {
   const [shown, next] = [document, page].map((one) => one.querySelectorAll("[data-live]"));
   if (shown.length !== next.length) return false;
   document.title = page.title;
-  shown.forEach((element, at) => patch(element, next[at]));
+  keepingFocus(() => shown.forEach((element, at) => patch(element, next[at])));
   return true;
+}
+
+/** Returns what a link opens or a button copies. */
+function targetOf(element) {
+  const isCopy = element.matches("[data-copy]");
+  return isCopy ? element.previousElementSibling.textContent : element.getAttribute("href");
+}
+
+/** When rows change places, a patch gives the focused link the target of another row. */
+function keepingFocus(change) {
+  const focused = document.activeElement;
+  const [target, text] = [targetOf(focused), focused.textContent];
+  change();
+  if (target === null || (focused.isConnected && targetOf(focused) === target)) return;
+  const alike = [...document.querySelectorAll("a, [data-copy]")]
+    .filter((one) => targetOf(one) === target);
+  const moved = alike.find((one) => one.textContent === text) ?? alike[0];
+  if (moved === undefined) focused.blur();
+  else moved.focus({ preventScroll: true });
 }
 
 /** Changes only the nodes that differ, which keeps focus, selection, input and open details. */

@@ -55,7 +55,7 @@ const EXPLANATIONS: Readonly<Partial<Record<SiteState, MarkupContent>>> = {
   disconnected: [
     "The site is not connected. On its machine, ",
     code("pinnace check"),
-    " finds the cause.",
+    " finds the cause. If that passes, start the edge.",
   ],
   invited: [
     "The site has not joined. On its machine, run ",

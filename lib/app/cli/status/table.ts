@@ -61,6 +61,7 @@ const ROTATION_MS = 4000;
 const HEAD_CODES: readonly ProblemCode[] = [
   "restartNeeded",
   "withheld",
+  "noFailover",
   "peerRefused",
   "certificateUnusable",
   "certificateExpiring",

@@ -10,6 +10,7 @@ import type { PushStream } from "../../../core/net/grpc/push_stream.ts";
 import type { ReceiverObserver } from "./receiver_observer.ts";
 import type { Sender } from "../../../core/net/grpc/sender.ts";
 import type { Delivery } from "../backend.ts";
+import type { Failover } from "./failover_sender.ts";
 import type { PushBatches } from "./push_batches.ts";
 import type { StandbyStream } from "./standby_stream.ts";
 import type { NamedBy } from "./source_name.ts";
@@ -23,6 +24,7 @@ export interface ReceiverStreamContext {
   readonly delivery?: Delivery | undefined;
   /** Set if the stream has stood by until now. */
   readonly standby?: Pick<StandbyStream, "report" | "onRequest"> | undefined;
+  readonly failover?: Failover;
   /** Called after each report of the source. */
   readonly reported?: () => void;
   /** Collections to skip, each with its retry time in milliseconds since the epoch. */

@@ -154,11 +154,15 @@ Deno.test("problems: the kinds that take long to provoke are in both outputs too
   const counts = { connections: 0, totalConnections: 0, failedConnections: 0 };
   const traffic = { bytesToSite: 0, bytesFromSite: 0 };
   const tunnel = { state: "down", since, address: "a:1", lastError, ...counts, ...traffic };
+  const fault = { message: "the cause", remedy: "the remedy" };
+  const withLink = (fields: object) => ({ ...sink, links: [{ ...sink.links[0], ...fields }] });
   const alerted = ALERT_KINDS.filter((kind) => !["sinkBehind", "tunnelDown"].includes(kind));
   const cases = [
     ...alerted.map((kind) => [kind, { alerts: [{ kind, since, message: "the cause" }] }]),
     ["tunnelDown", { sinks: [{ ...sink, tunnels: [tunnel] }] }],
     ["sinkBehind", { sinks: [{ ...sink, behind: { since, reason: "the cause" } }] }],
+    ["noFailover", { sinks: [withLink({ isStandby: true, verdict: fault })] }],
+    ["noFailover", { sinks: [withLink({ failoverFault: fault })] }],
     ["certificateUnsaved", { certificates: [{ use: "sink a", unsaved: "the cause" }] }],
     ["sourceRejected", { sources: [{ ...source, refused: lastError }] }],
     ["portClosed", { listen: [{ ...base.listen[0], alive: false }] }, /is not open/],
