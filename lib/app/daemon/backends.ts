@@ -1,6 +1,11 @@
 /** Chooses the back end. The settings can change it while the process runs. */
 import type { buildFleet, EnrolledSite } from "../../sites/fleet/fleet.ts";
-import { type Fleet, ISTIOD_GONE, ownerOfSite, type SiteContact } from "../../base/model/fleet.ts";
+import {
+  type Fleet,
+  ownerOfSite,
+  type SiteContact,
+  type SiteProblem,
+} from "../../base/model/fleet.ts";
 import { machinesOf } from "../../base/model/machines.ts";
 import { replicaSink } from "../../base/model/kubernetes_sinks.ts";
 import type { KubernetesSettings, ReceiveSettings, Settings } from "../../base/model/settings.ts";
@@ -8,6 +13,7 @@ import type { ReceiverBackend } from "../../sources/receiver/backend.ts";
 import { ReplicaBackend, type ReplicaBackendOptions } from "../../kubernetes/replica/backend.ts";
 import { SingleBackend, type SingleBackendOptions } from "../../sources/receiver/single/backend.ts";
 import type { ReceivedStreamInfo } from "../../sources/receiver/stream/receiver_observer.ts";
+import type { DeliveryFacts, deliveryProblems } from "./fleet/delivery_problems.ts";
 
 /** Returns the cluster that has the state of the receiver, or undefined if its store has it. */
 export function clusterOf(settings: Settings): KubernetesSettings | undefined {
@@ -17,7 +23,7 @@ export function clusterOf(settings: Settings): KubernetesSettings | undefined {
 export class Backends implements AsyncDisposable {
   readonly #single: SingleBackend;
   readonly #replica: ReplicaBackend;
-  #buildFleet: typeof buildFleet | undefined;
+  #fleet: { buildFleet: typeof buildFleet; deliveryProblems: typeof deliveryProblems } | undefined;
 
   constructor(options: Omit<SingleBackendOptions, "streams"> & ReplicaBackendOptions) {
     const streams = () => this.current === this.#single ? options.receiver.listener.streams : [];
@@ -39,8 +45,9 @@ export class Backends implements AsyncDisposable {
   /** Loads what only a receiver needs. The sources must have been loaded. */
   async startFleet(): Promise<void> {
     const { buildFleet } = await import("../../sites/fleet/fleet.ts");
+    const { deliveryProblems } = await import("./fleet/delivery_problems.ts");
     await this.#single.startContacts();
-    this.#buildFleet = buildFleet;
+    this.#fleet = { buildFleet, deliveryProblems };
   }
 
   /** Returns undefined before {@link startFleet} has ended. */
@@ -48,17 +55,18 @@ export class Backends implements AsyncDisposable {
     receive: ReceiveSettings,
     records: readonly EnrolledSite[],
     loopback: ReadonlyMap<string, readonly string[]>,
-    withoutIstiod: ReadonlySet<string>,
+    delivery: DeliveryFacts,
   ): Fleet | undefined {
-    if (this.#buildFleet === undefined) return undefined;
+    if (this.#fleet === undefined) return undefined;
     const { contacts, incomplete } = this.current.contacts(receive);
     // A site that has joined may be connected to a replica that this one cannot see.
     const seen = new Set(contacts.map(({ source }) => source));
     const known = incomplete === undefined
       ? records
       : records.filter((record) => machinesOf(record).length === 0 || seen.has(record.source));
-    return this.#buildFleet(
-      contacts.map((one) => withoutIstiod.has(ownerOfSite(one)) ? withIstiodGone(one) : one),
+    const downstream = this.#fleet.deliveryProblems(delivery);
+    return this.#fleet.buildFleet(
+      contacts.map((one) => withObserved(one, downstream.get(ownerOfSite(one)))),
       known,
       Date.now(),
       incomplete,
@@ -82,6 +90,6 @@ export class Backends implements AsyncDisposable {
   }
 }
 
-function withIstiodGone(contact: SiteContact): SiteContact {
-  return { ...contact, observed: [...contact.observed ?? [], ISTIOD_GONE] };
+function withObserved(contact: SiteContact, problems: SiteProblem[] | undefined): SiteContact {
+  return problems ? { ...contact, observed: [...contact.observed ?? [], ...problems] } : contact;
 }

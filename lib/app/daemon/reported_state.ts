@@ -121,8 +121,11 @@ export function fileProgressOf(parts: ReportedParts): FileProgress {
 function fleetOf(parts: ReportedParts): Fleet | undefined {
   const { state, intake: { sources, rules }, delivery } = parts;
   const receive = state.settings?.receive;
-  const fleet = receive &&
-    sources.fleet(receive, rules.loopbackBySource(), delivery.istiods.alertedSources());
+  const fleet = receive && sources.fleet(receive, rules.loopbackBySource(), {
+    origins: parts.intake.publisher.newest?.origins,
+    withoutIstiod: delivery.istiods.alertedSources(),
+    sinks: delivery.sinks,
+  });
   if (fleet === undefined) return undefined;
   const pinsSites = sources.backend.publishesSources && delivery.rollouts.rollout.isPinned;
   return pinsSites ? withReceiverPin(fleet) : fleet;

@@ -36,6 +36,7 @@ import { matchesAny } from "../../base/util/pattern.ts";
 import { ownershipAlerts } from "../../sources/ingest/ownership_alerts.ts";
 import type { Enrolment } from "./enrolment.ts";
 import { canonicalJson } from "../../base/util/canonical_json.ts";
+import type { DeliveryFacts } from "./fleet/delivery_problems.ts";
 import type { Outage } from "./fleet/edge_report.ts";
 import type { Fleet } from "../../base/model/fleet.ts";
 import type { ReceiverBackend } from "../../sources/receiver/backend.ts";
@@ -148,16 +149,13 @@ export class SourceManager implements AsyncDisposable {
     return this.#tunnels?.hub?.statuses() ?? new Map();
   }
 
-  /**
-   * `loopback` has the names of the objects with a misleading loopback endpoint, by source.
-   * `withoutIstiod` has the sources whose changes wait for an istiod that is gone.
-   */
+  /** `loopback` has the names of the objects with a misleading loopback endpoint, by source. */
   fleet(
     receive: ReceiveSettings,
     loopback: ReadonlyMap<string, readonly string[]>,
-    withoutIstiod: ReadonlySet<string>,
+    delivery: DeliveryFacts,
   ): Fleet | undefined {
-    return this.#backends.fleet(receive, this.#enrolment?.sites ?? [], loopback, withoutIstiod);
+    return this.#backends.fleet(receive, this.#enrolment?.sites ?? [], loopback, delivery);
   }
 
   /** Returns the `include` entries whose last attempt to connect failed. */
