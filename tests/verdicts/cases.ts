@@ -25,6 +25,32 @@ export const CASES: Readonly<Record<string, Case>> = {
       { do: "deploy", site: "ams", gateway: "subset" },
     ],
   },
+  "only the first machine of a site is edited": {
+    route: "single",
+    hasSecond: true,
+    events: [{ do: "edit", site: "ams", missesSecond: true, blue: 90 }],
+  },
+  "a member of a shared host is withdrawn": {
+    route: "unreplicated",
+    withdraws: true,
+    events: [
+      { do: "edit", site: "ams", service: "pos" },
+      { do: "edit", site: "fra", service: "pos" },
+      { do: "stop", site: "fra" },
+    ],
+  },
+  "the backends of a member die": {
+    route: "replica",
+    events: [
+      { do: "edit", site: "ams", service: "pos", isChecked: true },
+      { do: "edit", site: "fra", service: "pos", isChecked: true },
+      { do: "crash", site: "fra" },
+    ],
+  },
+  "the machines stand in for pods at a single receiver": {
+    route: "unreplicated",
+    events: [{ do: "edit", site: "ams", toCluster: 20 }],
+  },
   "a site is switched off, and another one changes": {
     route: "replica",
     events: [{ do: "stop", site: "fra" }, { do: "edit", site: "ams", port: 81 }],

@@ -94,9 +94,10 @@ export function* holdingOf(
   if (consumer?.desired === undefined) return () => consumer ? PENDING : UNKNOWN;
   const { kind, desired } = consumer;
   const member = consumer.member?.();
+  // Both sides have the live endpoints, since no wave delays a withdrawal or a registry's instance.
   const isUnreleased = yield* changedServices(
     resourcesOf(waveSnapshots.get(desired.id) ?? desired.view),
-    resourcesOf(snapshot),
+    resourcesOf(snapshot && (waveSnapshots.get(snapshot.id) ?? snapshot)),
   );
   const isUnconfirmed = hasAcceptedAll(consumer)
     ? () => false

@@ -18,6 +18,10 @@ export const DELIVERY_STATES = [
 
 export type DeliveryState = typeof DELIVERY_STATES[number];
 
+export const ailingSites = z.array(z.string()).optional().describe(
+  "For a shared host, the first few sites whose backends fail.",
+);
+
 const listedService = z.object({
   name: z.string().describe("namespace/name."),
   site: z.string().optional().describe("On a receiver, the site that sends it."),
@@ -30,6 +34,7 @@ const listedService = z.object({
     passing: z.int().optional(),
     drained: z.int().optional(),
     primary: z.string().optional().describe("The served address, with `healthCheck.primary`."),
+    ailingSites,
   }).optional().describe("Absent if this instance refuses the service."),
   shares: z.object({
     toCluster: z.int().describe("The percentage for the Kubernetes Service."),

@@ -5,7 +5,7 @@ import { eventSchema, time } from "./event_schema.ts";
 import { WITHDRAWAL_REASONS } from "../../base/model/fleet.ts";
 import { PHASES } from "../../core/rollout/wave.ts";
 import { blockedSchema } from "./blocked_schema.ts";
-import { servicesSchema } from "./services_schema.ts";
+import { ailingSites, servicesSchema } from "./services_schema.ts";
 
 export const findingSchema = z.object({
   severity: z.enum(["error", "warning"]),
@@ -257,6 +257,7 @@ export const statusSchema = z.object({
       name: z.string(),
       state: z.string().describe("One of failing or degraded. More may be added."),
       reason: z.string().optional(),
+      ailingSites,
     })).describe("The first 100, with the failing ones first."),
   }).optional().describe(
     "From health checks, tunnels and the reports of sites. Absent if no failure is known.",

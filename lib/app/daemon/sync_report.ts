@@ -138,7 +138,8 @@ function* deliveryObstacles(
     if (reason === undefined) continue;
     // The name of a sink's member is the name of the sink.
     if (session === undefined || session.sink !== undefined) {
-      lags.set(member.name, { reason, blocks: member.blocks });
+      // A member keeps the blocks of its last complete answer while a write is unconfirmed.
+      lags.set(member.name, { reason, blocks: session?.blocks ?? member.blocks });
     } else {
       const message = `peer ${member.name} at ${session.address}: ${reason}`;
       yield { kind: "peer", subject: member.name, message, ...briefOf(member.blocks) };

@@ -34,7 +34,7 @@ fullTest("removal: the waits fail while the receiver cannot reach its cluster", 
 
   const once = ["--wait", "--timeout", "0s"];
   await edge.expect("the edge names the outage", async () => {
-    await fails(/its\s+cluster/, "status", ...once, ...bench.config("fra"));
+    await fails(/cannot\s+reach\s+its\s+cluster/, "status", ...once, ...bench.config("fra"));
     return true;
   });
   const revoke = ["revoke", "fra", "--remove", "--wait", ...config];

@@ -79,5 +79,9 @@ Deno.test("service health: a tunnel that is down fails only what depends on it",
     { endpoints },
     (label) => ({ site: label === "fra" ? down : siteOf({}, "ams") }),
   );
-  assertEquals(shared, { state: "degraded", reason: "the site's tunnel is down (fra)" });
+  assertEquals(shared, {
+    state: "degraded",
+    reason: "the site's tunnel is down (fra)",
+    ailingSites: ["fra"],
+  });
 });

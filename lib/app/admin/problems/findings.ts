@@ -8,7 +8,7 @@ import {
 import { locationOf } from "../finding_location.ts";
 import { isShownFinding } from "../shown_findings.ts";
 import type { Status } from "../status_schema.ts";
-import type { Problem } from "./problem.ts";
+import { type Problem, sitesAtFault } from "./problem.ts";
 
 type Finding = Status["findings"][number];
 
@@ -37,7 +37,9 @@ export function configProblems(status: Status): Problem[] {
 
 /** Returns the errors first. */
 export function findingProblems(status: Status): Problem[] {
-  const sites = new Map(status.services?.listed.map(({ name, site }) => [name, site]));
+  const sites = new Map(
+    status.services?.listed.map((one) => [one.name, sitesAtFault(one, status)[0]]),
+  );
   const isBehind = status.sinks.some(({ behind }) => behind);
   return status.findings.filter((one) => isShownFinding(one) && !isFileError(one))
     .toSorted((a, b) => Number(b.severity === "error") - Number(a.severity === "error"))

@@ -2,6 +2,7 @@
 import type { AlertKind } from "../../../base/model/alerts.ts";
 import { commandsWith } from "../../../base/util/shell.ts";
 import { listFirst } from "../../../base/util/text.ts";
+import type { ListedService } from "../services_schema.ts";
 import type { Status } from "../status_schema.ts";
 
 /** A problem that can raise an alert has the kind of that alert as its code, also before it fires. */
@@ -74,6 +75,16 @@ export function explanationOf(problem: Problem): string {
 
 export function byOrigin(problems: readonly Problem[]): ReadonlyMap<object | undefined, Problem> {
   return new Map(problems.map((one) => [one.origin, one]));
+}
+
+/** Returns the sites that can mend a service. Those of a shared host need not include its owner. */
+export function sitesAtFault(
+  { name, site, health }: ListedService,
+  { sharedHosts }: Status,
+): readonly string[] {
+  const withdrawn = sharedHosts?.entries.find(({ entry }) => entry === name)?.withdrawnSites ?? [];
+  const members = [...health?.ailingSites ?? [], ...withdrawn.flatMap((one) => one.name ?? [])];
+  return members.length > 0 || site === undefined ? members : [site];
 }
 
 export function toRun(purpose: string, command: string): Pick<Problem, "remedy" | "command"> {

@@ -16,7 +16,7 @@ import type { BlockedItem } from "../blocked_schema.ts";
 import type { EndpointHealth } from "../checks_schema.ts";
 import { remedyOfBlock } from "../receiver_commands.ts";
 import type { Status } from "../status_schema.ts";
-import { fleetRemedy, nameSome, type Problem } from "./problem.ts";
+import { fleetRemedy, nameSome, type Problem, sitesAtFault } from "./problem.ts";
 
 export const REPAIR_BACKEND = "start or repair the backend, or correct the service's `healthCheck`";
 
@@ -65,7 +65,7 @@ export function* backendProblems(status: Status): Iterable<Problem> {
     // A service beyond the list is only counted, because its site is not known.
     const listed = services?.listed.find((one) => one.name === name);
     if (listed === undefined || explained.has(name)) continue;
-    const { site } = listed;
+    const [site] = sitesAtFault(listed, status);
     yield { ...about(name), cause: reason, site, ...remedyFor(reason, site, status) };
   }
 }

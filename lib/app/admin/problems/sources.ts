@@ -2,7 +2,7 @@
 import { plural } from "../../../base/util/text.ts";
 import type { Status } from "../status_schema.ts";
 import { checkCommand } from "./delivery.ts";
-import { fleetRemedy, type Problem, toRun } from "./problem.ts";
+import { fleetRemedy, type Problem, sitesAtFault, toRun } from "./problem.ts";
 
 /** The sites in one condition: their number, and the first few names. */
 interface SomeSites {
@@ -68,11 +68,11 @@ export function* siteProblems(status: Status): Iterable<Problem> {
 }
 
 /** A site whose listed services have a problem needs no further mention. */
-function unexplained(sites: SomeSites | undefined, { services }: Status): SomeSites | undefined {
+function unexplained(sites: SomeSites | undefined, status: Status): SomeSites | undefined {
   if (sites === undefined) return undefined;
-  const names = sites.names.filter((name) =>
-    !services?.listed.some(({ site, needsAttention }) => needsAttention && site === name)
-  );
+  const explained = (status.services?.listed ?? []).filter(({ needsAttention }) => needsAttention)
+    .flatMap((one) => sitesAtFault(one, status));
+  const names = sites.names.filter((name) => !explained.includes(name));
   const count = sites.count - (sites.names.length - names.length);
   return count === 0 ? undefined : { count, names };
 }
