@@ -7,7 +7,7 @@ import { runIsolated } from "./requests/isolated.ts";
 
 const PEERS = [
   ...KUBE_PEERS,
-  ...["helm", "istiod", "envoy"],
+  ...["kube-controller-manager", "helm", "istiod", "envoy"],
   ...[...NODE_PEERS.conda, ...NODE_PEERS.debian].map(({ binary }) => binary),
 ];
 

@@ -57,8 +57,12 @@ export async function objectsOf({ kube }: World, prefix: string): Promise<string
   return [...new Set(names)].sort();
 }
 
-/** `receiver` is the program of the replica. */
-export async function startSites(machine: Machine, receiver = "pinnace"): Promise<void> {
+/** `receiver` is the program of the replica, and `sites` has the flags of each invitation. */
+export async function startSites(
+  machine: Machine,
+  receiver = "pinnace",
+  sites: Readonly<Record<string, string>> = { fra: "", lis: "--tunnel" },
+): Promise<void> {
   await machine.run("pinnace certs ca ca");
   await machine.run("pinnace certs issue tls receiver.example.org --server --ca ca");
   const tunnel = { address: HOSTS["receiver.example.org"], ports: "21000-21999" };
@@ -78,7 +82,7 @@ export async function startSites(machine: Machine, receiver = "pinnace"): Promis
   };
   await machine.folder.write("replica.yaml", dump(config));
   await machine.serve(`${receiver} --config replica.yaml`);
-  const startSite = async (site: string, flags = ""): Promise<void> => {
+  const startSite = async (site: string, flags: string): Promise<void> => {
     const invite =
       `${receiver} invite ${site} --namespace shop --address receiver.example.org:9901`;
     const invited = await until("the replica takes invitations", () => {
@@ -90,5 +94,5 @@ export async function startSites(machine: Machine, receiver = "pinnace"): Promis
     await machine.edit(`${site}/pinnace.yaml`, /^services:/m, "include: [services/]\nservices:");
     await machine.serve(`pinnace --config ${site}/pinnace.yaml`);
   };
-  await Promise.all([startSite("fra"), startSite("lis", "--tunnel")]);
+  await Promise.all(Object.entries(sites).map(([site, flags]) => startSite(site, flags)));
 }

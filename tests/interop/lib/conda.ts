@@ -25,8 +25,14 @@ export const CONSUL_PEER: CondaPeer = {
   what: "Consul, a service registry",
 };
 
-/** The linters of the release workflow and its scripts. */
+/** The programs that check the workflows and the scripts, or that their steps need. */
 export const RELEASE_TOOLS: readonly CondaPeer[] = [
+  { binary: "gh", spec: "gh=2.102.0", what: "GitHub's command line" },
+  {
+    binary: "kube-controller-manager",
+    spec: "kubernetes-server=1.34.3",
+    what: "Kubernetes controllers",
+  },
   { binary: "actionlint", spec: "actionlint=1.7.12", what: "the linter for GitHub workflows" },
   { binary: "shellcheck", spec: "shellcheck=0.11.0", what: "the linter for shell scripts" },
 ];

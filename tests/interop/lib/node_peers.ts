@@ -33,7 +33,6 @@ export const BUILDAH: DebianPeer = {
 };
 
 const CONDA: readonly CondaPeer[] = [
-  { binary: "kube-controller-manager", spec: SERVER, what: "Kubernetes controllers" },
   { binary: "kube-scheduler", spec: SERVER, what: "Kubernetes scheduler" },
   { binary: "kubeadm", spec: NODE, what: "kubeadm, to issue a cluster's certificates" },
   { binary: "kubelet", spec: NODE, what: "Kubernetes node agent" },
