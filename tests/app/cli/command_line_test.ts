@@ -264,3 +264,11 @@ fullTest(
     await running.logged(/accepting connections from sources +receive=127\.0\.0\.1:\d+/);
   },
 );
+
+Deno.test("command line: plan and preview point to check --files", async () => {
+  for (const word of ["plan", "preview"]) {
+    const { code, stderr } = await pinnace(word);
+    assertEquals(code, 2);
+    assertStringIncludes(stderr, "pinnace check --files DIR");
+  }
+});

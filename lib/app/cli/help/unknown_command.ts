@@ -11,12 +11,17 @@ const LIST_SERVICES = [
   "To list those of a site:             pinnace fleet SITE",
 ].join("\n");
 
+const PREVIEW = "To see what an edit would change:  pinnace check --files DIR";
+
 /** Ends with a usage error that suggests a similar subcommand of `parent`, or a use for a file. */
 export function unknownCommand(parent: Command, word: string): never {
   const asksForServices = parent.name() === "service"
     ? /^(?:list|ls)$/i.test(word)
     : parent.parent === null && /^(?:services|svcs?)$/i.test(word);
   if (asksForServices) parent.error(`error: unknown command '${word}'\n${LIST_SERVICES}`);
+  if (parent.parent === null && /^(?:plan|preview)$/i.test(word)) {
+    parent.error(`error: unknown command '${word}'\n${PREVIEW}`);
+  }
   const near = nearest(word, parent.commands.map((command) => command.name()));
   const isFile = parent.parent === null &&
     (looksLikePath(word) || (near === undefined && exists(word)));
