@@ -266,9 +266,4 @@ function logStartup(daemon: Daemon, store: SnapshotStore, log: Log): void {
   if (daemon.sinks.length > 0 && fields.resources === 0 && !receive && pull.length === 0) {
     logger.info("nothing to publish yet; add your services under `services`, and save the file");
   }
-  if (daemon.addresses.length > 0) {
-    logger.info(
-      "keep k8s:// in istiod's configSources, or it ignores in-cluster config",
-    );
-  }
 }

@@ -4,7 +4,8 @@ import { isIstiod, type SessionObserver } from "../../../core/server/session/ses
 
 const LIMITS = "istiod connected over xds://. On this route, ambient mode (ztunnel) gets none of " +
   "these resources, policies included, and istiod exits if Pinnace is down when it starts. " +
-  "A Kubernetes sink has neither limit";
+  "A Kubernetes sink has neither limit. Keep k8s:// in istiod's configSources, or it ignores " +
+  "in-cluster config";
 
 /** Returns an observer that logs the limits once, when the first istiod subscribes. */
 export function logRouteLimits(log: Log): SessionObserver["event"] {
