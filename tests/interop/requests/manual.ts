@@ -8,7 +8,8 @@ import { ROOT } from "../../source_files.ts";
 
 export const REGISTRY = "images.test";
 
-const README = Deno.readTextFileSync(`${ROOT}/README.md`);
+const README = Deno.readTextFileSync(`${ROOT}/README.md`)
+  .split("\n## Connect sites to a cluster\n")[1]!;
 
 /** Returns the first line of a text that starts with these words, without its comment. */
 export function commandIn(text: string, start: string): string {

@@ -109,6 +109,7 @@ export function planReceiver(name: string, flags: ReceiverFlags): InitPlan {
   const addresses = {
     receive: bindAddress(hosts, defaults.RECEIVE_PORT),
     listen: bindAddress(xdsHost === undefined ? [] : [xdsHost], defaults.XDS_PORT),
+    tunnel: flags.host === undefined && xdsHost === undefined ? "127.0.0.1" : undefined,
   };
   const adminPort = unusedAdminPort(defaults.RECEIVER_ADMIN_PORT, neighboursOf(folder));
   const site = siteOf(name, folder, adminPort, flags);

@@ -1,6 +1,8 @@
 /** The second step of `ping` at an instance: whether its waves, sinks and peers have a service. */
 import { STANDING_BY, standsBy } from "../../../base/model/standby.ts";
 import type { Consumer } from "../../../core/plugin/consumer.ts";
+import { formatHostPort } from "../../../base/util/host_port.ts";
+import { isLoopback } from "../../../base/util/loopback.ts";
 import { listFirst, truncate } from "../../../base/util/text.ts";
 import { awaitsIstiod, BLOCK_CODES, keyOf } from "../../../base/model/blocks.ts";
 import type { Service } from "../../../base/model/service.ts";
@@ -13,7 +15,9 @@ import type { AdminServiceSources } from "../admin_sources.ts";
 import type { Commands } from "../command_flags.ts";
 import { tunnelOutage } from "../sink_manager.ts";
 import { waveObstacles } from "../sync_report.ts";
+import type { ServedEndpoint } from "./destination.ts";
 import { type PingStep, predicting } from "./predictions.ts";
+import { speaksHttp } from "./verdicts.ts";
 
 /** Longest text from a client, in UTF-16 code units. */
 const MAX_CLIENT_TEXT = 500;
@@ -21,6 +25,7 @@ const MAX_CLIENT_TEXT = 500;
 export function deliverySteps(
   key: string,
   { hosts }: Pick<Service, "hosts">,
+  endpoints: readonly ServedEndpoint[],
   sources: AdminServiceSources,
   commands: Commands,
 ): PingStep[] {
@@ -49,11 +54,14 @@ export function deliverySteps(
   if (takers.size > 0) {
     return [ok("delivery", `it is sent to ${listFirst([...takers], 5)}`), ...steps];
   }
-  return standbyAt.length > 0 ? steps : [withoutTaker(sources), ...steps];
+  return standbyAt.length > 0 ? steps : [withoutTaker(endpoints, sources), ...steps];
 }
 
 /** Only an instance that stands alone, and has no client yet, may still be waiting for its first. */
-function withoutTaker(sources: AdminServiceSources): CheckStep {
+function withoutTaker(
+  endpoints: readonly ServedEndpoint[],
+  sources: AdminServiceSources,
+): CheckStep {
   const others = new Set(sources.consumers().filter(({ desired }) => desired).map(nameOf));
   if (others.size > 0) {
     const detail = `rules keep it from every sink and client: ${listFirst([...others], 5)}`;
@@ -66,6 +74,14 @@ function withoutTaker(sources: AdminServiceSources): CheckStep {
   if (sources.istiods().isMissing) {
     const gone = `${detail}; istiod was connected, and has left`;
     return failed("delivery", gone, "check that istiod runs and can reach this instance");
+  }
+  // A tunnel on loopback is for callers on this machine, which need no mesh.
+  const local = endpoints.filter(({ tunnel, address }) => tunnel && isLoopback(address));
+  if (local.length > 0) {
+    const urls = local.map(({ address, port, servicePort }) =>
+      (speaksHttp(servicePort) ? "http://" : "") + formatHostPort(address, port)
+    );
+    return ok("delivery", `no mesh is connected yet; call it at ${listFirst(urls, 5)}`);
   }
   const remedy = "connect istiod, with this instance's `listen` address as xds://HOST:PORT in " +
     "meshConfig.configSources, or connect another client, or add a Kubernetes sink";

@@ -136,7 +136,7 @@ export class InstanceDestination implements PingDestination {
       service,
       origins: [...origins.values()],
       steps: [
-        ...deliverySteps(key, service, this.#sources, this.#commands),
+        ...deliverySteps(key, service, [...endpoints.values()], this.#sources, this.#commands),
         ...this.#healthSteps(key),
         ...drainSteps(key, this.#sources),
       ],

@@ -23,7 +23,7 @@ function stepsOf({ consumers = [envoy()], findings = [], isMissing = false }): s
     findings: () => findings,
     istiods: () => ({ isMissing, outages: () => [] }),
   };
-  return deliverySteps(KEY, { hosts: ["pay.example"] }, sources, { admin: () => "status" })
+  return deliverySteps(KEY, { hosts: ["pay.example"] }, [], sources, { admin: () => "status" })
     .map(({ status, detail }) => `${status}: ${detail}`);
 }
 
