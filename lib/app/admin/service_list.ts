@@ -132,6 +132,8 @@ function* blocksByService(
   const found = new Map<string, ServiceBlock>();
   for (const { blocks, ...place } of sources.blocked?.() ?? []) {
     for (const block of blocks.listed) {
+      // The service of that name is still the old site's, and is delivered.
+      if (place.source !== undefined && block.code === "moving") continue;
       const isRefusedHere = place.source !== undefined && block.kind === SERVICE_ENTRY;
       const name = isRefusedHere ? serviceOf(block.name) : services.nameOf(block);
       yield;

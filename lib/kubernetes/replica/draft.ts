@@ -15,9 +15,10 @@ import {
 import type { DraftCluster } from "../sink/draft/cluster.ts";
 import { OwnerDraft, type OwnerOutcome } from "../sink/draft/owner.ts";
 import { declaredObjects, type Targets } from "../sink/draft/shown_objects.ts";
-import { ownerNameOf } from "../sink/live/objects.ts";
+import { type LiveObject, ownerNameOf } from "../sink/live/objects.ts";
 import type { ClusterPlan } from "../sink/plan/plan.ts";
 import type { DesiredState } from "../sink/plan/planner.ts";
+import { entriesSelecting } from "../sink/workloads/selection.ts";
 import { LeaseDirectory } from "./directory.ts";
 import { draftPorts, type DryRunContext, planningOf } from "./dry_run.ts";
 import { FollowedSites } from "./followed_sites.ts";
@@ -121,12 +122,22 @@ export class ReplicaDraft implements ReceiverDraft {
     return new Map(this.#ports?.leases.map(({ port, target }) => [port, target]));
   }
 
-  /** A changed object concerns its owners, the sites that have a copy, and those that it selects. */
+  /**
+   * A changed object concerns its owners, the sites that have a copy, and those that it selects. A
+   * deleted endpoint also concerns the owner of its entry.
+   */
   affected(): Iterable<string> {
     const versions = this.cluster.changes.values().flatMap(({ before, after }) => [before, after])
       .filter((one) => one !== undefined);
+    const deleted = new Set(
+      this.cluster.changes.values().map(({ before, after }) => after ? undefined : before),
+    );
+    const entriesOf = (one: LiveObject): LiveObject[] =>
+      deleted.has(one) && one.selectedAs ? entriesSelecting(one, this.cluster.objects) : [];
     return new Set(versions.flatMap((one) => [
-      ...[one, ...this.cluster.selectedWith(one)].flatMap((live) => ownerNameOf(live) ?? []),
+      ...[one, ...this.cluster.selectedWith(one), ...entriesOf(one)].flatMap((live) =>
+        ownerNameOf(live) ?? []
+      ),
       ...this.#directory.sitesOffering(objectMark(one.kind, one.name, one.digest)),
     ]));
   }

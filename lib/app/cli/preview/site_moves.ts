@@ -33,8 +33,14 @@ export function earlyRemovals(
   const additions = changes.flatMap(({ site, before, after }) =>
     Array.from(hostsOnlyIn(after, before), ([host, service]) => ({ site, host, service }))
   );
+  const kept = new Set(
+    changes.flatMap(({ site, before }) =>
+      [...servicesByHost(before).keys()].filter((host) => !removals.get(site)!.has(host))
+    ),
+  );
+  // Replicas name a shared host's other sites as affected, and a single receiver in its fleet.
   const isStillShared = (host: string): boolean =>
-    sites.some((site) =>
+    kept.has(host) || sites.some((site) =>
       !removals.get(site)?.has(host) &&
       site.sharedHosts?.entries.some((one) => one.state === "serving" && one.hosts.includes(host))
     );

@@ -99,6 +99,7 @@ for (const kind of RECEIVERS) {
         await checkout.confirmed();
         await assertCalm(ams);
         await assertCalm(repository.receiver);
+        assertNotMatch((await statusOf(repository.receiver)).stdout, /not yet: moving/);
         const site = await pinnace("fleet", "ams", ...repository.flags);
         assertMatch(site.stdout, /shop\/labels +moving/);
         assertEquals(site.code, 0);
@@ -126,6 +127,21 @@ for (const kind of RECEIVERS) {
       });
     });
   }
+
+  fullTest(`check --files: a site may replace another in a shared host (${kind})`, async () => {
+    const merge = { merge: "endpoints", mergeSameName: true };
+    await using repository = await Repository.open(kind, merge);
+    await repository.addSite("lis", [service("stock", "192.0.2.1")]);
+    await repository.checkout.confirmed();
+    await repository.addSite("fra", [service("stock", "192.0.2.2")]);
+    await repository.addSite("ams", []);
+    await repository.merge();
+    repository.propose("fra", { services: [] });
+    repository.propose("ams", { services: [service("stock", "192.0.2.3")] });
+    assertEquals((await repository.preview()).ok, true);
+    repository.propose("lis", { services: [] });
+    assertEquals((await repository.preview()).ok, false);
+  });
 
   fullTest(`movingFrom: the old site must wait for a disconnected one (${kind})`, async () => {
     await using repository = await Repository.open(kind);
