@@ -140,8 +140,8 @@ Deno.test("status page in Chromium", SANITIZERS, async (t) => {
     await plain.getByRole("link", { name: "shop/orders" }).click();
     await plain.getByRole("link", { name: /^Diff/ }).first().click();
     assertEquals(
-      await plain.locator("ins").innerText(),
-      '+ spec.endpoints[0].address: "192.0.2.11"',
+      await plain.locator("samp").innerText(),
+      "~ endpoints: - 192.0.2.10, + 192.0.2.11",
     );
   });
 

@@ -1,17 +1,17 @@
 /** Describes the health checks of a snapshot for `diff`, because no Istio object has them. */
 import type { HealthCheck } from "../../base/model/health_check.ts";
 import type { Resource } from "../../base/model/resource.ts";
-import type { ServiceRecord } from "../../base/model/service.ts";
+import { parseRecord } from "../../base/model/service_record.ts";
 import type { JsonObject } from "../../base/wire/proto_json.ts";
 import { fingerprintOf, FINGERPRINTS } from "../../core/config/secrets.ts";
 
 /** Returns the check in a service's record with the keys of the file, or undefined if it has none. */
-export function checkSettingsOf({ bytes }: Resource): JsonObject | undefined {
-  const { service }: ServiceRecord = JSON.parse(new TextDecoder().decode(bytes));
-  return service.healthCheck && describe(service.healthCheck);
+export function checkSettingsOf(record: Resource): JsonObject | undefined {
+  const { healthCheck } = parseRecord(record).service;
+  return healthCheck && checkSettings(healthCheck);
 }
 
-function describe(check: HealthCheck): JsonObject {
+export function checkSettings(check: HealthCheck): JsonObject {
   const { port, host, status, headers, tls, interval, timeout, unhealthyAfter, healthyAfter } =
     check;
   // A header may be a credential.

@@ -38,6 +38,9 @@ export const eventSchema = z.object({
   causes: z.array(cause).describe("The causes of all changes that were published together."),
   services: difference.describe("Changes to services, named namespace/name."),
   resources: difference.describe("Changes to resources, named kind/namespace/name."),
+  otherResources: difference.optional().describe(
+    "Those of `resources` that are part of no service. Absent in 0.10.0.",
+  ),
   answers: z.object({
     acks: z.int(),
     nacks: z.int(),

@@ -91,23 +91,15 @@ export class EventLog {
   published({ snapshot, changedAt, causes = [], routine }: Publication): ChangeEvent {
     // Taken first: the diff counts as push time, as the push reuses it.
     const at = timestampOf(this.#now());
-    const [services, resources] = [emptyDifference(), emptyDifference()];
-    const before = this.#published;
+    const { kinds, ...changes } = changesBetween(this.#published, snapshot);
     this.#published = snapshot;
-    addServices(services, before, snapshot);
-    const kinds = new Set<string>();
-    for (const [kind, collection] of snapshot.collections) {
-      const old = before?.collections.get(kind);
-      if (addDifferences(resources, old, collection, `${kind}/`)) kinds.add(kind);
-    }
     const event = {
       seq: ++this.#newest,
       id: snapshot.id,
       at,
       changedAt: timestampOf(changedAt),
       causes: causes.map(truncateCause),
-      services,
-      resources,
+      ...changes,
     };
     const answers = { acks: 0, nacks: 0, lost: 0, pending: 0 };
     const isRoutine = routine === true;
@@ -184,29 +176,70 @@ export class EventLog {
   }
 }
 
-export function resourceChanges(before: Snapshot, after: Snapshot): ChangeEvent["resources"] {
-  const resources = emptyDifference();
+/** `kinds` are those that have changed resources. */
+export function changesBetween(
+  before: Snapshot | undefined,
+  after: Snapshot,
+): Pick<ChangeEvent, "services" | "resources" | "otherResources"> & { kinds: Set<string> } {
+  const [services, resources, otherResources] = [
+    emptyDifference(),
+    emptyDifference(),
+    emptyDifference(),
+  ];
+  const kinds = new Set<string>();
   for (const [kind, collection] of after.collections) {
-    addDifferences(resources, before.collections.get(kind), collection, `${kind}/`);
+    const old = before?.collections.get(kind);
+    if (addDifferences(resources, old, collection, `${kind}/`)) kinds.add(kind);
   }
-  return resources;
-}
-
-/** The services of sources and manifests have no record, so their ServiceEntries count. */
-function addServices(sum: Difference, before: Snapshot | undefined, after: Snapshot): void {
   const { entries } = servicesOf(after.collections.get(SERVICE_ENTRY)!);
   if (before === undefined) {
-    addDifferences(sum, before, entries.size > after.services.size ? entries : after.services, "");
-    return;
+    addDifferences(
+      services,
+      before,
+      entries.size > after.services.size ? entries : after.services,
+      "",
+    );
+  } else addByService(services, otherResources, before, after);
+  return { services, resources, otherResources, kinds };
+}
+
+/** Counts each service once, however many of its resources have changed. */
+function addByService(
+  services: Difference,
+  others: Difference,
+  before: Snapshot,
+  after: Snapshot,
+): void {
+  const [old, now] = [before, after].map((one) => servicesOf(one.collections.get(SERVICE_ENTRY)!));
+  const counted = new Set<string>();
+  const addService = (verb: keyof Difference, name: string): void => {
+    if (!counted.has(name)) addName(services[verb], "", name);
+    counted.add(name);
+  };
+  // The services of sources and manifests have no record, so their ServiceEntries count.
+  forEachChange(before.services, after.services, addService);
+  forEachChange(old!.entries, now!.entries, addService);
+  for (const [kind, collection] of after.collections) {
+    forEachChange(before.collections.get(kind)!, collection, (verb, name) => {
+      if (kind === SERVICE_ENTRY && counted.has(name)) return;
+      const [snapshot, all] = verb === "removed" ? [before, old!] : [after, now!];
+      const isManifest = snapshot.manifests?.get(`${kind} ${name}`) !== undefined;
+      const service = isManifest ? undefined : all.nameOf({ kind, name });
+      if (service === undefined) addName(others[verb], `${kind}/`, name);
+      else addService("changed", service);
+    });
   }
-  addDifferences(sum, before.services, after.services, "");
-  const isCounted = (name: string): boolean =>
-    (after.services.get(name) ?? before.services.get(name)) !== undefined;
-  const diff = entries.diff(servicesOf(before.collections.get(SERVICE_ENTRY)!).entries);
-  for (const { name } of diff.changed) {
-    if (!isCounted(name)) addName(diff.adds(name) ? sum.added : sum.changed, "", name);
-  }
-  for (const name of diff.removed) if (!isCounted(name)) addName(sum.removed, "", name);
+}
+
+function forEachChange(
+  before: Collection,
+  after: Collection,
+  visit: (verb: keyof Difference, name: string) => void,
+): void {
+  if (before === after) return;
+  const diff = after.diff(before);
+  for (const { name } of diff.changed) visit(diff.adds(name) ? "added" : "changed", name);
+  for (const name of diff.removed) visit("removed", name);
 }
 
 /** Adds the differences between `before` and `after` to `sum`. Returns whether there were any. */

@@ -186,6 +186,7 @@ async function listResources(
     ...(rights && { rights }),
     ...(kind !== undefined && { kind }),
     hasChecks: context.req.query("checks") === "true",
+    hasKeys: context.req.query("keys") === "true",
     showsSecrets: hasCredential(context),
   });
   if (body === undefined) {

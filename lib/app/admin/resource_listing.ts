@@ -10,6 +10,7 @@ import { splitRuns } from "../../core/store/sections.ts";
 import { type Snapshot, sourceOf } from "../../core/snapshot/snapshot.ts";
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
 import { checkSettingsOf } from "./check_settings.ts";
+import { fileKeysOf } from "./description/file_keys.ts";
 import { withoutSecrets } from "./hidden_secrets.ts";
 import type { ResourceLine } from "./resource_schema.ts";
 
@@ -23,6 +24,8 @@ export interface ListingRequest {
   readonly rights?: AccessScope;
   /** Whether to add the health checks of the listed services. */
   readonly hasChecks?: boolean;
+  /** Whether to add their keys that no resource shows, and to mark the manifests. */
+  readonly hasKeys?: boolean;
   /** Whether to list the resources as they are sent to sinks. */
   readonly showsSecrets?: boolean;
 }
@@ -90,7 +93,7 @@ async function nextChunk(
 }
 
 function* chunksOf(
-  { snapshot, instance, kind, rights, hasChecks, showsSecrets }: ListingRequest,
+  { snapshot, instance, kind, rights, hasChecks, hasKeys, showsSecrets }: ListingRequest,
 ): Generator<Uint8Array, void, void> {
   const collections = [...snapshot.collections].filter(([one]) =>
     (kind === undefined || one === kind) && rights?.kinds?.includes(one) !== false
@@ -101,6 +104,7 @@ function* chunksOf(
     instance,
     resources,
     ...(hasChecks && { hasChecks }),
+    ...(hasKeys && { hasKeys }),
   }]);
   for (const [kind, collection] of collections) {
     for (const run of splitRuns(collection)) {
@@ -110,14 +114,16 @@ function* chunksOf(
             kind,
             showsSecrets ? one : withoutSecrets(one),
             sourceOf(snapshot.origins, kind, one.name),
+            hasKeys && snapshot.manifests?.get(`${kind} ${one.name}`) !== undefined,
           )
         ),
       );
     }
   }
-  if (hasChecks && collections.some(([one]) => one === SERVICE_ENTRY)) {
+  if ((hasChecks || hasKeys) && collections.some(([one]) => one === SERVICE_ENTRY)) {
     for (const run of splitRuns(filterNamespaces(snapshot.services, rights?.namespaces))) {
-      yield encodeLines(run.flatMap(checkLines));
+      if (hasChecks) yield encodeLines(run.flatMap(checkLines));
+      if (hasKeys) yield encodeLines(run.flatMap(keyLines));
     }
   }
   yield encodeLines([{ end: true }]);
@@ -126,6 +132,11 @@ function* chunksOf(
 function checkLines(record: Resource): ResourceLine[] {
   const healthCheck = checkSettingsOf(record);
   return healthCheck === undefined ? [] : [{ service: record.name, healthCheck } as ResourceLine];
+}
+
+function keyLines(record: Resource): ResourceLine[] {
+  const keys = fileKeysOf(record);
+  return Object.keys(keys).length === 0 ? [] : [{ service: record.name, keys }];
 }
 
 function filterNamespaces(all: Collection, namespaces: readonly string[] | undefined): Collection {
@@ -138,9 +149,17 @@ function lineOf(
   kind: string,
   { name, version, bytes }: Resource,
   source: string | undefined,
+  isManifest: boolean | undefined,
 ): ResourceLine {
   const from = source === undefined ? {} : { source };
-  return { kind, name, version, ...from, bytes: bytes.toBase64() };
+  return {
+    kind,
+    name,
+    version,
+    ...from,
+    ...(isManifest && { isManifest }),
+    bytes: bytes.toBase64(),
+  };
 }
 
 const encoder = new TextEncoder();

@@ -7,6 +7,7 @@ const headerLine = z.object({
   instance: z.string(),
   resources: z.int().describe("Number of resource lines that follow."),
   hasChecks: z.boolean().optional().describe("Set if the health checks follow the resources."),
+  hasKeys: z.boolean().optional().describe("Set if the request has `keys=true`."),
 });
 
 /** One line per resource, grouped by kind and sorted by name. */
@@ -16,6 +17,9 @@ const resourceLine = z.object({
   version: z.string().describe("Hash of the resource's content."),
   source: z.string().optional().describe(
     "The source that provided the resource. Absent for local resources.",
+  ),
+  isManifest: z.boolean().optional().describe(
+    "With `keys=true`, set for a local resource that is written as a manifest.",
   ),
   bytes: z.base64().describe(
     "The encoded istio.mcp.v1alpha1.Resource, as sent to sinks. Without a credential, its secrets are hidden.",
@@ -30,9 +34,17 @@ const checkLine = z.object({
   ),
 });
 
+/** With `keys=true`, one line for each local service that has keys which its resources do not show. */
+const keysLine = z.object({
+  service: z.string().describe("namespace/name."),
+  keys: z.record(z.string(), z.union([z.string(), z.record(z.string(), z.string())])).describe(
+    "As texts for `pinnace diff`, without secrets. Their wording may change.",
+  ),
+});
+
 /** The last line. A response without it was truncated. */
 const endLine = z.object({ end: z.literal(true) });
 
-export const resourceLineSchema = z.union([headerLine, resourceLine, checkLine, endLine]);
+export const resourceLineSchema = z.union([headerLine, resourceLine, checkLine, keysLine, endLine]);
 
 export type ResourceLine = z.infer<typeof resourceLineSchema>;

@@ -28,6 +28,7 @@ export interface ServiceSpec {
   readonly endpoints?: readonly EndpointSpec[];
   readonly workloadSelector?: { readonly labels?: Labels };
   readonly exportTo?: readonly string[];
+  readonly subjectAltNames?: readonly string[];
 }
 
 /** Returns undefined for an object that cannot be decoded, such as one from a newer release. */

@@ -3,7 +3,7 @@ import type { Cause } from "../../base/model/cause.ts";
 import { serviceOf } from "../../base/model/cluster_move.ts";
 import type { ServiceRecord } from "../../base/model/service.ts";
 import { type Snapshot, sourceOf } from "../../core/snapshot/snapshot.ts";
-import { type ChangeEvent, resourceChanges } from "./events.ts";
+import { type ChangeEvent, changesBetween } from "./events.ts";
 import type { ListedSnapshot, SnapshotChange } from "./sources.ts";
 
 /** One listing starts to read no further snapshot after this time, in milliseconds. */
@@ -44,9 +44,7 @@ export class SnapshotChanges {
       unmatched = unmatched.slice(index + 1);
       const previous = stored[at + 1]?.id;
       const key = `${previous} ${one.id}`;
-      let change = event
-        ? { resources: event.resources, causes: event.causes }
-        : this.#compared.get(key);
+      let change = event ? changeIn(event) : this.#compared.get(key);
       if (change === undefined && previous !== undefined && now() < deadline) {
         const after = await read(one.id);
         const before = await read(previous);
@@ -70,12 +68,16 @@ export class SnapshotChanges {
   }
 }
 
+function changeIn({ services, resources, otherResources, causes }: ChangeEvent): SnapshotChange {
+  return { services, resources, otherResources, causes };
+}
+
 function compare(before: Snapshot, after: Snapshot): SnapshotChange {
-  const resources = resourceChanges(before, after);
-  const causes = Object.values(resources).flatMap(({ names }) => names)
+  const { kinds: _, ...changes } = changesBetween(before, after);
+  const causes = Object.values(changes.resources).flatMap(({ names }) => names)
     .flatMap((name) => originOf(name, after) ?? originOf(name, before) ?? []);
   const distinct = new Map(causes.map((one) => [JSON.stringify(one), one]));
-  return { resources, causes: [...distinct.values()] };
+  return { ...changes, causes: [...distinct.values()] };
 }
 
 /** Takes `kind/namespace/name`. */

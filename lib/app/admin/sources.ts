@@ -17,7 +17,10 @@ import type { BlockedAt } from "./blocked.ts";
 import type { Fleet } from "../../base/model/fleet.ts";
 import type { AllSites } from "../../sources/receiver/backend.ts";
 
-export type SnapshotChange = Pick<ChangeEvent, "resources" | "causes">;
+export type SnapshotChange = Pick<
+  ChangeEvent,
+  "services" | "resources" | "otherResources" | "causes"
+>;
 
 /** An entry in the response of `/api/v1/snapshots`. */
 export interface ListedSnapshot {

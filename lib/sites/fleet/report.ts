@@ -7,6 +7,7 @@ import type { PrimaryKnowledge } from "../../base/model/primary.ts";
 import { readBox } from "../../base/model/tunnel.ts";
 import { readFailure } from "./failure_class.ts";
 import { readEdition, readFiles } from "./reported_files.ts";
+import { fitKeys, readKeys } from "./reported_keys.ts";
 import { fitNames, readCount, readHealth, withoutNames } from "./reported_services.ts";
 
 export const MAX_REPORT_BYTES = 8192;
@@ -44,6 +45,7 @@ export function parseReport(text: string): SiteReport | undefined {
   const files = readFiles(value["files"]);
   const edition = readEdition(value["edition"]);
   const primaries = readPrimaries(value["primaries"]);
+  const keys = readKeys(value["keys"]);
   return boundReport({
     version,
     services: readCount(services),
@@ -65,6 +67,7 @@ export function parseReport(text: string): SiteReport | undefined {
     ...(health && { health }),
     ...(files && { files }),
     ...(primaries && { primaries }),
+    ...(keys && { keys }),
   });
 }
 
@@ -80,10 +83,10 @@ function readPrimaries(value: unknown): PrimaryKnowledge | undefined {
 /**
  * Returns a report whose JSON fits {@link MAX_REPORT_BYTES}, with errors first and control
  * characters escaped. Problems that are malformed or do not fit are counted in `omitted`. The names
- * of services get the room that the problems leave.
+ * of services get the room that the problems leave, and `keys` the rest.
  */
 export function boundReport(
-  report: Omit<SiteReport, "problems"> & { readonly problems: readonly unknown[] },
+  { keys, ...report }: Omit<SiteReport, "problems"> & { readonly problems: readonly unknown[] },
 ): SiteReport {
   const readable = report.problems.flatMap((problem) => readProblem(problem) ?? []);
   const problems: SiteProblem[] = [];
@@ -98,7 +101,10 @@ export function boundReport(
   }
   const omitted = readCount(report.omitted + report.problems.length - problems.length);
   const named = report.health && { health: fitNames(report.health, room) };
-  return { ...report, problems, omitted, ...named };
+  const bounded = { ...report, problems, omitted, ...named };
+  const kept = keys &&
+    fitKeys(keys, MAX_REPORT_BYTES - sizeOf(JSON.stringify(bounded)) - ',"keys":'.length);
+  return kept ? { ...bounded, keys: kept } : bounded;
 }
 
 /** Keeps the order otherwise, except that a failing service goes before any refused object. */

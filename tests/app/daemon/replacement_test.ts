@@ -40,7 +40,7 @@ fullTest(
 
     await running.end("SIGTERM");
     await running.write(config("192.0.2.3"));
-    const { stdout } = await pinnace("diff", running.store, running.config);
+    const { stdout } = await pinnace("diff", running.store, running.config, "--verbose");
     assertMatch(stdout, /192\.0\.2\.3/);
     assertMatch(stdout, /^VirtualService .* none$/m);
     await running.run();

@@ -80,7 +80,7 @@ async function checkPullRequest(chain: Chain): Promise<void> {
   await chain.edit({ "fra/services/orders.yaml": "services: [{ name: orders, prots: 80 }]" });
   await assertRejects(check, Error, "sites/fra/services/orders.yaml:1:");
   await chain.edit({ "fra/services/orders.yaml": servicesFile("192.0.2.10", "orders") });
-  assertMatch(await check(), /^fra: would change\n[^]*\+ ServiceEntry shop\/orders/m);
+  assertMatch(await check(), /^fra: would change\n[^]*\+ shop\/orders /m);
 }
 
 async function changeTwoSitesFirst(chain: Chain): Promise<void> {

@@ -202,7 +202,7 @@ async function serviceVanishes(): Promise<void> {
   assertMatch(removal!, /^\w{16} {2}\S+Z {2}1 resource {2}published {2}removed shop\/pay \(by /);
   await askWith(vanished.commands[0]!, single, "receiver", "(by spiffe://pinnace.local/edge/fra)");
   const diff = vanished.inline("sudo pinnace snapshots diff ID").replace("ID", before!.slice(0, 8));
-  await deployment.repeat("fra", diff, (out) => assertMatch(out, /^- ServiceEntry shop\/pay /m));
+  await deployment.repeat("fra", diff, (out) => assertMatch(out, /^- shop\/pay /m));
 
   await deployment.setServices(ORDERS, { ...ORDERS, name: "pay", hosts: ["pay.example.org"] });
   await reaches("blue", "pay.example.org");

@@ -87,7 +87,7 @@ async function addServiceThroughCopy(): Promise<void> {
   const { output } = await machine.attempt(check!);
   assertStringIncludes(output, "2 services in 1 file: OK");
   assertStringIncludes(output, "passed");
-  assertStringIncludes(output, "+ ServiceEntry shop/billing");
+  assertStringIncludes(output, "+ shop/billing ");
   const withoutId = (text: string) => text.replace(/\b[0-9a-f]{16}\b/, "ID");
   assertStringIncludes(withoutId(await machine.run(apply!)), withoutId(shown!));
   await assertAnswers(ORDERS, "10 11");

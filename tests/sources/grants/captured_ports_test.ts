@@ -17,10 +17,14 @@ Deno.test("captured_ports: a grant also takes the address from an entry that is 
     quickLaunch(),
     `instance: fra\nsinks: ["${address}"]\nservices: ${JSON.stringify(services)}\n`,
   );
-  await shows(receiver, "service?name=shop/old-db", /Addresses \d/);
+  await shows(receiver, "service?name=shop/old-db", /addresses \d/);
 
   await receiver.write(config(["ServiceEntry.capture.6379.old_db.shop.svc.cluster.local"]));
-  await shows(receiver, "service?name=shop/old-db", /cluster\.local Ports 6379/);
-  await shows(receiver, "service?name=shop/other", /Addresses \d/);
+  await shows(
+    receiver,
+    "service?name=shop/old-db",
+    /^(?!.*addresses \d).*cluster\.local ports 6379/,
+  );
+  await shows(receiver, "service?name=shop/other", /addresses \d/);
   assertEquals((await receiver.status()).blocked, undefined);
 });

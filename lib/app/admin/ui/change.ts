@@ -1,12 +1,5 @@
-/** The field-by-field diff of two snapshots. */
-import { serviceOf } from "../../../base/model/cluster_move.ts";
-import { cachedByIdentity } from "../../../base/util/cached_by_identity.ts";
-import { decodeEntry } from "../../../base/wire/decode_entry.ts";
-import { entriesOf } from "../../../core/rollout/overlay.ts";
-import { editEntry } from "../../../core/snapshot/endpoints.ts";
-import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
-import { servicesOf } from "../../../core/snapshot/services.ts";
-import { withoutMoves } from "../../../core/view/without_moves.ts";
+/** The diff of two snapshots: services by their keys, and other objects by their fields. */
+import { keyOf } from "../../../base/model/blocks.ts";
 import { canonicalJson } from "../../../base/util/canonical_json.ts";
 import { errorMessage } from "../../../base/util/error_message.ts";
 import { truncate } from "../../../base/util/text.ts";
@@ -33,9 +26,11 @@ import {
 } from "./markup.ts";
 import { adminCommand, type Page, PAGE_SIZE, paged } from "./page.ts";
 import type { PageInput } from "../page_input.ts";
-import { checkSettingsOf } from "../check_settings.ts";
+import { compareServices, type ServiceState } from "../description/compare.ts";
+import type { ServiceChange } from "../description/schema.ts";
+import { stateOfSnapshot } from "../description/snapshot_state.ts";
+import { changeLines, headlineOf } from "../description/text.ts";
 import { withBackends } from "./backends.ts";
-import { parseRecord } from "./service_summary.ts";
 
 /** Limits for one resource. The command on the page prints the complete diff. */
 const MAX_FIELDS = 40;
@@ -46,7 +41,6 @@ interface Changed {
   readonly name: string;
   readonly before: Resource | undefined;
   readonly after: Resource | undefined;
-  readonly fieldsOf: (resource: Resource | undefined) => JsonObject;
 }
 
 /** Compares `from` with `to`. Without `from`, it compares `to` with the snapshot before it. */
@@ -80,18 +74,23 @@ export async function changePage(input: PageInput): Promise<Page> {
       ...(!event && { status: 404 }),
     };
   }
-  const resources = resourcesBetween(before, after, input);
-  const services = await sliced(servicesBetween(before, after, resources));
-  const changes = [...resources, ...services];
+  const resources = resourcesBetween(before, after);
+  const services = await sliced(compareServices({
+    before: stateAtSites(before, input),
+    after: stateAtSites(after, input),
+    objects: resources,
+    edited: after.services.diff(before.services).changed.map(({ name }) => name),
+    secrets: FINGERPRINTS,
+  }));
+  const explained = new Set(services.flatMap(({ objects }) => objects));
+  const others = resources.filter((one) => !explained.has(keyOf(one)));
+  const changes = [...services, ...others];
   const { items, pager } = paged(changes, "change", query);
-  const counts = [
-    ...resources.length > 0 || services.length === 0 ? [count(resources.length, "resource")] : [],
-    ...services.length > 0 ? [count(services.length, "service")] : [],
-  ];
+  const headline = headlineOf(services, others.length) || "No service or object changed";
   return page(
-    note([counts.join(" and "), " changed since ", code(before.id), "."]),
+    note([headline, " since ", code(before.id), "."]),
     changedSettings(before, after),
-    await sliced(diffs(items)),
+    await sliced(diffs(items, input)),
     pager,
     action({
       purpose: "Roll back to the earlier snapshot, until you unpin it",
@@ -116,69 +115,27 @@ async function previousId(
   return at < 0 ? undefined : stored[at + 1]?.id;
 }
 
-/** Gives each service that moves the objects of any other, so that only its share sets it apart. */
-const asDeclared = cachedByIdentity((snapshot: Snapshot): Snapshot => {
-  const services = servicesOf(entriesOf(snapshot));
-  const restored = services.moving.flatMap((name) => {
-    const entry = services.entries.get(name);
-    const own = entry && decodeEntry(entry);
-    const { ports, endpoints } = entry && decodeEntry(services.machinesOf(entry))?.entry || {};
-    return own && ports && endpoints ? [editEntry(entry, own, { ports, endpoints })] : [];
-  });
-  const plain = withoutMoves(snapshot);
-  const entries = entriesOf(plain).patch(restored, []);
-  return { ...plain, collections: new Map(plain.collections).set(SERVICE_ENTRY, entries) };
-});
+function stateAtSites(snapshot: Snapshot, { fleet }: PageInput): ServiceState {
+  const state = stateOfSnapshot(snapshot);
+  if (fleet === undefined) return state;
+  return {
+    ...state,
+    object: (name) => {
+      const fields = state.object(name);
+      return fields && { ...fields, spec: withBackends(fields.spec as JsonObject) };
+    },
+  };
+}
 
 /** Lists removals first, because they are the likeliest cause of an outage. */
-function resourcesBetween(from: Snapshot, to: Snapshot, input: PageInput): Changed[] {
-  const fieldsOf = (resource: Resource | undefined): JsonObject => comparable(resource, input);
-  const all = [...asDeclared(to).collections].flatMap(([kind, now]) => {
-    const old = asDeclared(from).collections.get(kind)!;
+function resourcesBetween(from: Snapshot, to: Snapshot): Changed[] {
+  const all = [...to.collections].flatMap(([kind, now]) => {
+    const old = from.collections.get(kind)!;
     const { changed, removed } = now.diff(old);
-    return [
-      ...removed.map((name) => ({ kind, name, before: old.get(name), after: undefined, fieldsOf })),
-      ...changed.map((after) => ({
-        kind,
-        name: after.name,
-        before: old.get(after.name),
-        after,
-        fieldsOf,
-      })),
-    ];
+    return [...removed, ...changed.map(({ name }) => name)]
+      .map((name) => ({ kind, name, before: old.get(name), after: now.get(name) }));
   });
   return all.sort((a, b) => Number(a.after !== undefined) - Number(b.after !== undefined));
-}
-
-/** Finds the edits that no resource shows, such as that of a health check. */
-function* servicesBetween(
-  from: Snapshot,
-  to: Snapshot,
-  resources: readonly Changed[],
-): Generator<void, Changed[]> {
-  const shown = new Set(resources.map(({ name }) => name));
-  const changes: Changed[] = [];
-  for (const after of to.services.diff(from.services).changed) {
-    const { name } = after;
-    const before = from.services.get(name);
-    const fieldsOf = (record: Resource | undefined): JsonObject =>
-      record === undefined ? { healthCheck: {} } : serviceFields(record, shown.has(name));
-    if (fieldChanges(fieldsOf(before), fieldsOf(after)).length > 0) {
-      changes.push({ kind: "service", name, before, after, fieldsOf });
-    }
-    yield;
-  }
-  return changes;
-}
-
-function serviceFields(record: Resource, isOnlyCheck: boolean): JsonObject {
-  const { file, service: { healthCheck: _, ...service } = {} } = parseRecord(record);
-  const healthCheck = { ...checkSettingsOf(record) };
-  // A query may have a credential.
-  if (typeof healthCheck.http === "string") {
-    healthCheck.http = healthCheck.http.replace(/\?.*/, "?…");
-  }
-  return { ...(!isOnlyCheck && { file, ...service as JsonObject }), healthCheck };
 }
 
 /** Names only the sections, because a setting such as a webhook URL can hold a secret. */
@@ -188,22 +145,43 @@ function changedSettings({ settings: a }: Snapshot, { settings: b }: Snapshot): 
   return changed.length > 0 && note(`Changed settings: ${changed.join(", ")}.`);
 }
 
-function* diffs(changes: readonly Changed[]): Generator<void, MarkupContent> {
+function* diffs(
+  changes: readonly (ServiceChange | Changed)[],
+  input: PageInput,
+): Generator<void, MarkupContent> {
   const all: MarkupContent[] = [];
   for (const change of changes) {
-    const { kind, name, before, after } = change;
-    const verb = before === undefined ? "added" : after === undefined ? "removed" : "changed";
-    const title = html`<h2><span class="verb ${verb}">${verb}</span> ${kind} ${
-      serviceOf(name)
-    }</h2>`;
-    all.push(html`<article class="diff">${title}${fieldLines(change)}</article>`);
+    const [verb, kind, lines] = "verb" in change
+      ? [change.verb, "service", keyLines(change)]
+      : [verbOf(change), change.kind, fieldLines(change, input)];
+    const title = html`<h2><span class="verb ${verb}">${verb}</span> ${kind} ${change.name}</h2>`;
+    all.push(html`<article class="diff">${title}${lines}</article>`);
     yield;
   }
   return all;
 }
 
-function fieldLines({ before, after, fieldsOf }: Changed): MarkupContent {
-  const shown = (one: Resource | undefined) => FINGERPRINTS.hideInRule(fieldsOf(one)) as JsonObject;
+function verbOf({ before, after }: Changed): ServiceChange["verb"] {
+  return before === undefined ? "added" : after === undefined ? "removed" : "changed";
+}
+
+function keyLines(change: ServiceChange): MarkupContent {
+  const lines = changeLines(change);
+  const markups = {
+    removed: (line: string) => html`<del>- ${line}</del>`,
+    added: (line: string) => html`<ins>+ ${line}</ins>`,
+    changed: (line: string) => html`<samp>~ ${line}</samp>`,
+  };
+  return [lines.slice(0, MAX_FIELDS).map(markups[change.verb]), moreFields(lines.length)];
+}
+
+function moreFields(total: number): MarkupContent {
+  return total > MAX_FIELDS && note(`${count(total - MAX_FIELDS, "more field")} changed.`);
+}
+
+function fieldLines({ before, after }: Changed, input: PageInput): MarkupContent {
+  const shown = (one: Resource | undefined) =>
+    FINGERPRINTS.hideInRule(comparable(one, input)) as JsonObject;
   let fields: FieldChange[];
   try {
     fields = fieldChanges(shown(before), shown(after));
@@ -217,8 +195,7 @@ function fieldLines({ before, after, fieldsOf }: Changed): MarkupContent {
       old !== undefined && html`<del>- ${text(path, old)}</del>`,
       now !== undefined && html`<ins>+ ${text(path, now)}</ins>`,
     ]),
-    fields.length > MAX_FIELDS &&
-    note(`${count(fields.length - MAX_FIELDS, "more field")} changed.`),
+    moreFields(fields.length),
   ];
 }
 

@@ -77,12 +77,10 @@ function switchCells({ service, from, to }: PrimarySwitch): MarkupContent[] {
 }
 
 /** Lists the first few changed services and other objects by verb. */
-export function changedNames({ seq, resources, services }: ChangeEvent, limit = 3): MarkupContent {
+export function changedNames(event: ChangeEvent, limit = 3): MarkupContent {
   // The first event is relative to nothing, although peers may have had all of it before a restart.
-  if (seq === 1) return `started with ${count(resources.added.count, "resource")}`;
-  // The edit of a health check changes a service, but no resource.
-  const groups = changedGroups(resources);
-  const parts = (groups.length > 0 ? groups : changedGroups(services)).map((group) => [
+  if (event.seq === 1) return `started with ${count(event.resources.added.count, "resource")}`;
+  const parts = changedGroups(event).map((group) => [
     html`
       <b class="verb ${group.verb}">${group.verb}</b>
     `,

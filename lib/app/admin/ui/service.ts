@@ -1,14 +1,21 @@
 /** The page of one service: its definition, its endpoints and who has it. */
 import { serviceOf } from "../../../base/model/cluster_move.ts";
 import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
-import { entriesOf } from "../../../core/rollout/overlay.ts";
-import { servicesOf } from "../../../core/snapshot/services.ts";
+import { SOURCE_LABEL } from "../../../base/model/shared_hosts.ts";
+import type { Json } from "../../../base/wire/proto_json.ts";
+import { FINGERPRINTS } from "../../../core/config/secrets.ts";
 import { describeShares } from "../../../sites/fleet/shares.ts";
 import type { Snapshot } from "../../../core/snapshot/snapshot.ts";
 import { readWorkloadLabels } from "../../../base/wire/entry_head.ts";
 import { selects, type Service } from "../changed_services.ts";
+import { describeService, type ObjectFields, type ObjectReader } from "../description/describe.ts";
+import { stateOfSnapshot } from "../description/snapshot_state.ts";
+import { valueText } from "../description/text.ts";
 import { HealthSurvey } from "../health_survey.ts";
 import { tunnelledBackend } from "./backends.ts";
+import { encryptionOf, readRules } from "./encryption.ts";
+import { EndpointSurvey, type ShownEndpoint } from "./endpoints.ts";
+import { siteLink } from "./site_summary.ts";
 import { healthCell } from "./service_health.ts";
 import { findingTable } from "./findings.ts";
 import { healthSection } from "./health.ts";
@@ -17,6 +24,7 @@ import { holdersOf, type Holding, holdingOf } from "../holders.ts";
 import {
   action,
   badge,
+  brief,
   byUrgency,
   commas,
   detail,
@@ -40,10 +48,18 @@ import {
   pinNote,
 } from "./page.ts";
 import type { PageInput } from "../page_input.ts";
-import { type EndpointSpec, portsOf, type ServiceSpec, specOf } from "../service_spec.ts";
-import { originOf, parseRecord } from "./service_summary.ts";
+import { type EndpointSpec, specOf } from "../service_spec.ts";
+import { originOf } from "./service_summary.ts";
 import { blockedSection } from "./blocked.ts";
 import { problemsIn } from "./cards.ts";
+
+const STATE_TONES = {
+  primary: "good",
+  standby: "idle",
+  drained: "idle",
+  waiting: "warn",
+  withdrawn: "bad",
+} as const;
 
 export async function servicePage(input: PageInput): Promise<Page> {
   const { snapshot, status, query, sliced } = input;
@@ -70,8 +86,8 @@ export async function servicePage(input: PageInput): Promise<Page> {
   const blocked = new Set(
     problemsIn(input).filter(({ causedBy }) => causedBy === "blocked").map(({ origin }) => origin),
   );
-  const machines = servicesOf(entriesOf(snapshot)).machinesOf(entry);
-  const endpoints = await sliced(endpointsOf(name, specOf(machines) ?? {}, snapshot));
+  await sliced(readRules(snapshot));
+  const endpoints = await sliced(endpointsOf(entry, snapshot, input));
   const checks = input.sources.checks?.(name) ?? [];
   const survey = new HealthSurvey(snapshot, input);
   const shares = survey.sharesOf(name);
@@ -83,9 +99,12 @@ export async function servicePage(input: PageInput): Promise<Page> {
       heading,
       pinNote(status),
       spec === undefined && note("This release cannot decode the service."),
-      definition(spec ?? {}, originOf(snapshot, name), {
+      facts({
         Health: healthCell(survey.of(entry)),
         Traffic: shares && describeShares(shares),
+        Encryption: encryptionOf(entry, snapshot),
+        Origin: originOf(snapshot, name),
+        ...definition(name, snapshot),
       }),
       action({
         purpose: "See what each client type receives",
@@ -95,32 +114,32 @@ export async function servicePage(input: PageInput): Promise<Page> {
       blockedSection(name, input),
       section("Who has it", await sliced(holders({ entry, spec }, input))),
       healthSection(checks, input),
-      section("Endpoints", endpointList(machines, endpoints, input)),
+      section("Endpoints", endpointList(endpoints, input)),
       changesOf([name, ...endpoints.flatMap(({ workload }) => workload ?? [])], input),
     ],
   };
 }
 
-function definition(
-  spec: ServiceSpec,
-  origin: string,
-  state: Record<string, MarkupContent>,
-): MarkupContent {
-  return facts({
-    ...state,
-    Hosts: commas(spec.hosts ?? [], PAGE_SIZE),
-    Addresses: spec.addresses && commas(spec.addresses, PAGE_SIZE),
-    Ports: commas(portsOf(spec), PAGE_SIZE),
-    Resolution: spec.resolution,
-    Location: spec.location,
-    Selector: pairs(spec.workloadSelector?.labels),
-    "Exported to": spec.exportTo && commas(spec.exportTo, PAGE_SIZE),
-    Origin: origin,
-  });
+/** Lists the keys of the service's file. The endpoints have a table of their own. */
+function definition(name: string, snapshot: Snapshot): Record<string, MarkupContent> {
+  const { object, isManifest, fileKeys } = stateOfSnapshot(snapshot);
+  const read: ObjectReader = (one) => {
+    if (one.kind !== "ServiceEntry" && isManifest(one)) return undefined;
+    try {
+      const fields = object(one);
+      return fields && FINGERPRINTS.hideInRule(fields as Json) as ObjectFields;
+    } catch {
+      return undefined; // It is from a newer release.
+    }
+  };
+  const { endpoints: _, ...keys } = describeService(name, read, fileKeys(name))?.keys ?? {};
+  return Object.fromEntries(
+    Object.entries(keys).map(([key, value]) => [key, brief(valueText(key, value))]),
+  );
 }
 
-function pairs(map: Readonly<Record<string, string | number>> | undefined): MarkupContent {
-  return map && commas(Object.entries(map).map(([key, value]) => `${key}=${value}`), 20);
+function pairs(entries: readonly (readonly [string, string | number])[]): MarkupContent {
+  return commas(entries.map(([key, value]) => `${key}=${value}`), 20);
 }
 
 function* holders(
@@ -146,55 +165,68 @@ function* holders(
   return [table("Sinks and peers", ["Name", "Type", "State", "Detail"], rows), pager];
 }
 
-type Endpoint = EndpointSpec & { readonly drain?: true; readonly workload?: string };
+type Endpoint = ShownEndpoint & { readonly workload?: string };
 
-/** Adds the draining endpoints and the selected WorkloadEntries, which the ServiceEntry lacks. */
+/** Adds the selected WorkloadEntries, which the ServiceEntry lacks. */
 function* endpointsOf(
-  name: string,
-  service: ServiceSpec,
-  { services, collections }: Snapshot,
+  entry: Resource,
+  snapshot: Snapshot,
+  input: PageInput,
 ): Generator<void, Endpoint[]> {
-  const { endpoints = [], workloadSelector } = service;
-  const record = services.get(name);
-  const served = new Set(endpoints.map(({ address }) => address));
-  const draining = (record && parseRecord(record).service?.endpoints || [])
-    .filter(({ drain, address }) => drain && !served.has(address));
-  const all: Endpoint[] = [
-    ...endpoints,
-    ...draining,
-  ];
-  if (workloadSelector === undefined) return all;
-  for (const workload of collections.get("WorkloadEntry")!) {
+  const { name } = entry;
+  const service = specOf(entry) ?? {};
+  const survey = new EndpointSurvey(snapshot, input);
+  const all: Endpoint[] = survey.of(entry);
+  if (service.workloadSelector === undefined) return all;
+  for (const workload of snapshot.collections.get("WorkloadEntry")!) {
     yield;
     if (namespaceOf(workload.name) !== namespaceOf(name)) continue;
     const labels = readWorkloadLabels(workload.bytes);
     if (!selects(service, labels)) continue;
-    const spec = specOf<EndpointSpec>(workload);
-    all.push({ ...spec, labels: Object.fromEntries(labels), workload: workload.name });
+    const spec = { ...specOf<EndpointSpec>(workload), labels: Object.fromEntries(labels) };
+    const backend = tunnelledBackend(entry, spec, input);
+    all.push({
+      ...spec,
+      backend,
+      site: survey.siteOf("WorkloadEntry", workload.name),
+      workload: workload.name,
+    });
   }
   return all;
 }
 
-function endpointList(entry: Resource, all: readonly Endpoint[], input: PageInput): MarkupContent {
+function endpointList(all: readonly Endpoint[], input: PageInput): MarkupContent {
   if (all.length === 0) return note("The service has no endpoints here.");
   const { items, pager } = paged(all, "service", input.query);
+  const hasSites = all.some(({ site }) => site !== undefined);
   const rows = items.map((one) => [
-    addressCell(entry, one, input),
-    pairs(one.ports),
+    addressCell(one, input),
+    one.state && badge({ tone: STATE_TONES[one.state], label: one.state }),
+    ...hasSites ? [one.site && siteLink(one.site)] : [],
+    pairs(Object.entries(one.ports ?? {})),
     one.locality,
     one.weight,
-    pairs(one.labels),
-    one.drain ? "draining" : one.workload && `WorkloadEntry ${one.workload}`,
+    pairs(Object.entries(one.labels ?? {}).filter(([key]) => key !== SOURCE_LABEL)),
   ]);
-  const columns = ["Address", "Ports", "Locality", "Weight", "Labels", "Note"];
+  const columns = [
+    "Address",
+    "State",
+    ...hasSites ? ["Site"] : [],
+    "Ports",
+    "Locality",
+    "Weight",
+    "Labels",
+  ];
   return [table("Endpoints", columns, rows), pager];
 }
 
-function addressCell(entry: Resource, endpoint: EndpointSpec, input: PageInput): MarkupContent {
-  const backend = tunnelledBackend(entry, endpoint, input);
-  if (backend === undefined) return endpoint.address;
-  const entrance = input.status.replica ? "" : ` at ${endpoint.address}`;
-  return [backend, detail(`through the tunnel${entrance}`)];
+function addressCell({ address, backend, workload }: Endpoint, input: PageInput): MarkupContent {
+  const entrance = input.status.replica ? "" : ` at ${address}`;
+  return [
+    backend ?? address,
+    detail(backend && `through the tunnel${entrance}`),
+    detail(workload && `WorkloadEntry ${workload}`),
+  ];
 }
 
 /** Lists the latest changes to resources of any kind with one of these names. */

@@ -1,6 +1,7 @@
 /** The link, the origin and the searchable text of a service. */
 import type { Resource } from "../../../base/model/resource.ts";
-import type { ServiceRecord } from "../../../base/model/service.ts";
+import { parseRecord } from "../../../base/model/service_record.ts";
+import { cachedByIdentity } from "../../../base/util/cached_by_identity.ts";
 import { formatHostPort } from "../../../base/util/host_port.ts";
 import { type Snapshot, sourceOf } from "../../../core/snapshot/snapshot.ts";
 import { type EndpointSpec, portsOf, type ServiceSpec, specOf } from "../service_spec.ts";
@@ -10,23 +11,8 @@ export function serviceLink(name: string): Markup {
   return link(href("service", { name }), name);
 }
 
-/** Parses a service or manifest record, which the store has verified. */
-export function parseRecord(
-  { bytes }: Resource,
-): Pick<ServiceRecord, "file"> & Partial<ServiceRecord> {
-  return JSON.parse(new TextDecoder().decode(bytes));
-}
-
-/** Caches a string for as long as its resource is in a snapshot. */
-function cached(compute: (resource: Resource) => string): (resource: Resource) => string {
-  const known = new WeakMap<Resource, string>();
-  return (resource) => {
-    if (!known.has(resource)) known.set(resource, compute(resource));
-    return known.get(resource)!;
-  };
-}
-
-const fileOf = cached((record) => parseRecord(record).file);
+/** The record of a manifest has its file in the same field. */
+const fileOf = cachedByIdentity((record: Resource): string => parseRecord(record).file);
 
 /** Returns the name of the source that supplies a service, or else the file that defines it. */
 export function originOf({ origins, services, manifests }: Snapshot, name: string): string {
@@ -43,7 +29,7 @@ function endpointWords(endpoint: EndpointSpec, { ports = [] }: ServiceSpec): str
 }
 
 /** Returns the text that a search looks at, apart from the origin. */
-export const searchText: (resource: Resource) => string = cached((resource) => {
+export const searchText: (resource: Resource) => string = cachedByIdentity((resource: Resource) => {
   const spec = specOf(resource) ?? {};
   const { hosts = [], addresses = [], endpoints = [] } = spec;
   const words = [

@@ -4,11 +4,13 @@ import type { Resource } from "../../../base/model/resource.ts";
 import type { Snapshot } from "../../../core/snapshot/snapshot.ts";
 import type { Service } from "../changed_services.ts";
 import { HealthSurvey } from "../health_survey.ts";
-import { tunnelledBackend } from "./backends.ts";
+import { encryptionOf, readRules } from "./encryption.ts";
+import { EndpointSurvey, endpointText, type ShownEndpoint } from "./endpoints.ts";
 import { healthCell, healthCounts, sharesDetail, unnamedNote } from "./service_health.ts";
 import { HAS_IT, holdersOf, type Holding, holdingOf, refusesAny } from "../holders.ts";
 import {
   badge,
+  brief,
   byUrgency,
   commas,
   count,
@@ -87,9 +89,6 @@ export async function servicesPage(input: PageInput): Promise<Page> {
   };
 }
 
-/** A tunnelled entry is another resource once its ports change. */
-const backendTexts = new WeakMap<Resource, string>();
-
 function* search(
   snapshot: Snapshot,
   edits: ReadonlyMap<string, RefusedService>,
@@ -102,13 +101,16 @@ function* search(
   const survey = termsOf(input.query)
     .some((term) => HEALTH_STATES.some((state) => ` ${healthLabel(state)} `.includes(term))) &&
     new HealthSurvey(snapshot, input);
+  yield* readRules(snapshot);
+  const endpoints = new EndpointSurvey(snapshot, input);
   const refusalOf = yield* refusalTexts(input);
   const textOf = (entry: Resource): string => {
     const origin = originOf(snapshot, entry.name);
     const health = survey ? survey.of(entry) : ailing.get(entry.name);
     return [
       searchText(entry),
-      backendText(entry, input),
+      encryptionOf(entry, snapshot),
+      ...endpoints.briefly(entry).map((one) => endpointText(one, true)),
       origin,
       sites.get(origin),
       health && `${healthLabel(health.state)} ${health.reason ?? ""}`,
@@ -135,17 +137,6 @@ function* refusalTexts(input: PageInput): Generator<void, (entry: Resource) => s
       .find(({ tone }) => tone === "bad");
     return refusal ? `refused ${refusal.label}` : "";
   };
-}
-
-function backendText(entry: Resource, input: PageInput): string {
-  if (!input.fleet) return "";
-  if (!backendTexts.has(entry)) {
-    const backends = specOf(entry)?.endpoints?.flatMap((one) =>
-      tunnelledBackend(entry, one, input) ?? []
-    );
-    backendTexts.set(entry, backends?.join(" ") ?? "");
-  }
-  return backendTexts.get(entry)!;
 }
 
 interface Row extends Service {
@@ -179,6 +170,7 @@ function* rowsOf(
     yield;
   }
   const survey = new HealthSurvey(snapshot, input);
+  const endpoints = new EndpointSurvey(snapshot, input);
   const originLink = originLinks(input);
   const byName = new Map(rows.map((row) => [row.entry.name, row]));
   return items.map((item) => {
@@ -188,21 +180,23 @@ function* rowsOf(
     return [
       [serviceLink(name), detail(commas(spec.hosts ?? [], 2))],
       [healthCell(survey.of(row.entry)), sharesDetail(survey.sharesOf(name))],
-      commas(portsOf(spec), 3),
-      endpointsCell(row, input),
+      [commas(portsOf(spec), 3), detail(brief(encryptionOf(row.entry, snapshot)))],
+      endpointsCell(row, endpoints.briefly(row.entry)),
       originLink(originOf(snapshot, name)),
       edits.has(name) ? refusedEdit(edits.get(name)!) : holdersCell(row),
     ];
   });
 }
 
-function endpointsCell({ entry, spec }: Service, input: PageInput): MarkupContent {
+function endpointsCell({ spec }: Service, all: readonly ShownEndpoint[]): MarkupContent {
   if (spec === undefined) return "cannot be decoded";
-  const { endpoints = [], workloadSelector, resolution } = spec;
-  const shown = endpoints.slice(0, 2).map((one) =>
-    tunnelledBackend(entry, one, input) ?? one.address
-  );
-  if (shown.length > 0) return commas(shown, shown.length, endpoints.length);
+  const { workloadSelector, resolution } = spec;
+  const isShared = new Set(all.map(({ site }) => site)).size > 1;
+  const shown = all.toSorted((a, b) =>
+    Number(b.state === "primary") - Number(a.state === "primary")
+  )
+    .slice(0, 2).map((one) => endpointText(one, isShared));
+  if (shown.length > 0) return commas(shown, shown.length, all.length);
   if (workloadSelector !== undefined) return "selected by labels";
   return resolution === "STATIC" ? "none" : `none (resolution ${resolution})`;
 }

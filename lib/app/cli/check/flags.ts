@@ -16,12 +16,13 @@ interface CheckFlags extends AdminOptions, ReceiverFlags {
   readonly files?: string;
   readonly site?: readonly string[];
   readonly strict?: boolean;
+  readonly verbose?: boolean;
   readonly format?: "text" | "json" | "markdown";
 }
 
 const CLUSTER_FLAGS = ["kubeconfig", "context", "receiverNamespace"] as const;
 
-const PREVIEW_FLAGS = ["site", ...CLUSTER_FLAGS, ...CONNECTION_FLAGS] as const;
+const PREVIEW_FLAGS = ["site", "verbose", ...CLUSTER_FLAGS, ...CONNECTION_FLAGS] as const;
 
 /** Upper bound of `--timeout`, in milliseconds. */
 const MAX_TIMEOUT = 3_600_000;
@@ -45,6 +46,7 @@ export function addCheckCommand(program: Command, exit: Exit): void {
         .conflicts(["source", "timeout"]),
     )
     .option("--site <name>", "With --files: preview only this site (repeatable)", collect)
+    .option("-V, --verbose", "With --files: also show the Istio objects that services generate")
     .addOption(clusterOption("--kubeconfig <file>", "With --files: the cluster of the replicas"))
     .addOption(clusterOption("--context <name>", "With --files: the context in the kubeconfig"))
     .addOption(
@@ -92,6 +94,7 @@ async function runPreview(command: Command, files: string, flags: CheckFlags): P
     site: sites = [],
     sink: sinks = [],
     strict = false,
+    verbose = false,
     format = "text",
     timeout: _,
     ...receiver
@@ -103,5 +106,5 @@ async function runPreview(command: Command, files: string, flags: CheckFlags): P
   const isNamed = fallbackAddress().origin !== "default" ||
     ADMIN_FLAGS.some((flag) => command.getOptionValueSource(flag) === "cli");
   const { previewFiles } = await import("../preview/preview.ts");
-  return await previewFiles({ files, sites, sinks, strict, format }, receiver, isNamed);
+  return await previewFiles({ files, sites, sinks, strict, verbose, format }, receiver, isNamed);
 }

@@ -1,5 +1,7 @@
 /** Asks the instance that runs with the checked files what it knows about its sinks. */
 import type * as z from "zod";
+import { unhealthyAddresses } from "../../admin/checks.ts";
+import { checksSchema } from "../../admin/checks_schema.ts";
 import { statusSchema } from "../../admin/status_schema.ts";
 import { type Sync, type SyncObstacle, syncSchema } from "../../admin/sync_schema.ts";
 import { listFirst, withoutPrefix } from "../../../base/util/text.ts";
@@ -90,6 +92,16 @@ export class RunningEdge {
       `the running edge cannot connect to ${listFirst([...new Set(dead)], MAX_NAMED)}`,
       "start the backend or correct the endpoint; its tunnel port then opens again by itself",
     )];
+  }
+
+  /** Returns the addresses that fail their checks, by service. */
+  async unhealthy(): Promise<Map<string, string[]>> {
+    const found = await this.#find();
+    const body = found &&
+      await unlessUnreachable(() => requestAdmin(found.located, "/api/v1/checks"));
+    const { endpoints = [] } = checksSchema.safeParse(body).data ?? {};
+    const byService = Map.groupBy(endpoints, ({ service }) => service);
+    return new Map(byService.entries().map(([name, all]) => [name, unhealthyAddresses(all)]));
   }
 
   #find(): Promise<Found | undefined> {

@@ -1,25 +1,40 @@
 /** `pinnace diff` with a cluster as the old side. It only reads. */
 import { listFirst, plural } from "../../../base/util/text.ts";
 import { keyOf, type ObjectName } from "../../../base/model/blocks.ts";
+import { serviceOf } from "../../../base/model/cluster_move.ts";
 import { lastingBlocks } from "../../../base/model/dry_run.ts";
 import { replicaSink } from "../../../base/model/kubernetes_sinks.ts";
 import { PreviewError } from "../../../base/model/preview.ts";
 import { namespaceOf } from "../../../base/model/resource.ts";
 import { resourceNameOf, type Scope } from "../../../kubernetes/api/resources.ts";
 import { DraftCluster } from "../../../kubernetes/sink/draft/cluster.ts";
-import { shownObject } from "../../../kubernetes/sink/draft/shown_objects.ts";
-import { ownerLabel, ownerNameOf } from "../../../kubernetes/sink/live/objects.ts";
+import { declaredObjects, shownObject } from "../../../kubernetes/sink/draft/shown_objects.ts";
+import { ownerLabel, ownerNameOf, parentOf } from "../../../kubernetes/sink/live/objects.ts";
 import { scopesOf } from "../../../kubernetes/sink/live/scopes.ts";
 import type { Collections } from "../../../core/snapshot/collection.ts";
 import type { Snapshot } from "../../../core/snapshot/snapshot.ts";
+import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
+import { Secrets } from "../../../core/config/secrets.ts";
+import type { ServiceState } from "../../admin/description/compare.ts";
+import type { ServiceChange } from "../../admin/description/schema.ts";
+import { manifestsIn } from "../../admin/description/snapshot_state.ts";
 import { SetupError } from "../certs/setup_error.ts";
+import { RunningEdge } from "../check/running_edge.ts";
+import type { UnhealthyAddresses } from "../preview/unhealthy.ts";
 import { snapshotOf } from "../config_snapshot.ts";
-import { printReport } from "../diff/diff.ts";
-import { comparedOf, diffObjects, type DiffReport } from "../diff/report.ts";
+import { type DiffOutput, printReport } from "../diff/diff.ts";
+import {
+  changedIn,
+  comparedOf,
+  diffObjects,
+  type DiffReport,
+  diffServices,
+  readerOf,
+} from "../diff/report.ts";
 import { readValidConfig, SideError } from "../diff/side.ts";
 import { inputName } from "../input/paths.ts";
 import type { Screens } from "../output/terminal.ts";
-import { describeOffline, describeRemoteSources } from "../read_config.ts";
+import { describeOffline, describeRemoteSources, hasHealthChecks } from "../read_config.ts";
 import {
   ClusterError,
   MAX_NAMES,
@@ -34,11 +49,10 @@ import { describeGaps, missingNamespaces, requireListed, type Search, search } f
 import { readSinkState } from "./sink_state.ts";
 import { mergeModeOf } from "../../../base/model/settings.ts";
 
-export interface ClusterDiffOptions extends ClusterFlags {
+export interface ClusterDiffOptions extends ClusterFlags, DiffOutput {
   readonly config: string;
   readonly owner?: string;
   readonly store?: string;
-  readonly format: "text" | "json";
 }
 
 /** Prints what the sink would write and delete. Returns the exit code of `pinnace diff`. */
@@ -51,7 +65,7 @@ export function diffCluster(options: ClusterDiffOptions, screens: Screens): Prom
       const isExplained = error instanceof ClusterError || error instanceof PreviewError;
       throw isExplained ? new SideError(error.message, { cause: error }) : error;
     });
-  return printReport(make, options.format, screens);
+  return printReport(make, options, screens);
 }
 
 async function compare(options: ClusterDiffOptions, screens: Screens): Promise<DiffReport> {
@@ -72,6 +86,8 @@ async function compare(options: ClusterDiffOptions, screens: Screens): Promise<D
   const stored = hasRemote ? state.snapshot() : undefined;
   const isRemote = ({ kind, name }: ObjectName): boolean =>
     hasRemote && (stored === undefined || stored.origins?.get(kind)?.get(name) !== undefined);
+  const unhealthy = async (): Promise<UnhealthyAddresses> =>
+    hasHealthChecks(read) ? await new RunningEdge(config).unhealthy() : new Map();
   const { server, found, missing, drafted } = await withCluster(target, async (connection) => {
     const { resources: { client }, signal } = connection;
     const cluster = new DraftCluster(client, target.namespaces, signal);
@@ -82,11 +98,11 @@ async function compare(options: ClusterDiffOptions, screens: Screens): Promise<D
     for (const scope of found.listed) await cluster.watch(scope);
     const empty = needed.difference(new Set(found.objects.map(({ name }) => namespaceOf(name))));
     const missing = await missingNamespaces(connection, [...empty]);
-    const input = { files: snapshot, owner, sink, cluster, isRemote };
+    const input = { files: snapshot, owner, sink, cluster, isRemote, unhealthy };
     const drafted = await draftChanges(connection, input);
     return { server: client.access.server, found, missing, drafted };
   });
-  const changes = changesOf(owner, drafted, desired);
+  const changes = changesOf(owner, drafted, desired, snapshot);
   const warnings = drafted.problems
     .filter(({ severity, subject }) => severity === "warning" && subject !== undefined)
     .map(({ subject, message }) => `${subject}: ${message}`);
@@ -103,9 +119,11 @@ async function compare(options: ClusterDiffOptions, screens: Screens): Promise<D
 
 function changesOf(
   owner: string,
-  { cluster, targets, blocked, kept }: Drafted,
+  drafted: Drafted,
   desired: Collections,
+  files: Snapshot,
 ): Omit<DiffReport, "old" | "new"> {
+  const { cluster, targets, blocked, kept } = drafted;
   const isDesired = ({ kind, name }: ObjectName) => desired.get(kind)?.get(name) !== undefined;
   // An object that should be gone and is not is a difference.
   const leftOver = blocked.filter((one) => one.code === "terminating" && !isDesired(one));
@@ -124,8 +142,49 @@ function changesOf(
     cluster.servedFor(owner, side).own
       .filter((one) => !leftOut.has(keyOf(one)) && (one.isWritten || isDesired(one)))
       .map((one) => comparedOf(shownObject(one, targets(side))));
-  const { equal, ...differences } = diffObjects(objectsAt("before"), objectsAt("after"));
-  return { equal: equal && skipped.length === 0, ...differences, leftOut: kept.length, skipped };
+  const secrets = new Secrets();
+  const { equal, ...differences } = diffObjects(objectsAt("before"), objectsAt("after"), secrets);
+  const services = servicesAmong(
+    changedIn(differences.collections),
+    owner,
+    drafted,
+    files,
+    secrets,
+  );
+  return {
+    equal: equal && skipped.length === 0,
+    services,
+    ...differences,
+    leftOut: kept.length,
+    skipped,
+  };
+}
+
+/** A WorkloadEntry that the sink has generated is an endpoint of its service. */
+function servicesAmong(
+  changed: readonly ObjectName[],
+  owner: string,
+  { cluster, targets }: Drafted,
+  files: Snapshot,
+  secrets: Secrets,
+): ServiceChange[] {
+  const stateAt = (side: "before" | "after"): ServiceState => ({
+    object: readerOf(declaredObjects(cluster.servedFor(owner, side), targets(side)), (one) => one),
+  });
+  const live = [
+    ...cluster.servedFor(owner, "before").own,
+    ...cluster.servedFor(owner, "after").own,
+  ];
+  const parents = new Map(live.map((one) => [keyOf(one), parentOf(one)]));
+  const workloads = Map.groupBy(changed.map(keyOf), (key) => serviceOf(parents.get(key) ?? ""));
+  workloads.delete("");
+  return diffServices({
+    before: stateAt("before"),
+    after: { ...stateAt("after"), isManifest: manifestsIn(files) },
+    objects: [...changed, ...workloads.keys().map((name) => ({ kind: SERVICE_ENTRY, name }))],
+    edited: [],
+    secrets,
+  }).map((one) => ({ ...one, objects: [...one.objects, ...workloads.get(one.name) ?? []] }));
 }
 
 /** Names the ways in which remote sources may make the result differ from what the sink does. */

@@ -1,5 +1,6 @@
 /** Carries out one owner's configuration in a draft of its cluster, for `pinnace diff`. */
 import type { ObjectName } from "../../../base/model/blocks.ts";
+import type { SiteReport } from "../../../base/model/fleet.ts";
 import { kindByName } from "../../../base/model/kind.ts";
 import { ruleFor, sinkFacts } from "../../../base/model/peer_rules.ts";
 import type { Settings } from "../../../base/model/settings.ts";
@@ -16,6 +17,7 @@ import { SetupError } from "../certs/setup_error.ts";
 import { withEdgeChoices } from "../preview/edge_choices.ts";
 import { pushesOf, receiverSinks } from "../preview/pushes.ts";
 import { readReplicaSettings, replicaPreviewer } from "../preview/replicas.ts";
+import { type UnhealthyAddresses, unhealthyIn, withoutUnhealthy } from "../preview/unhealthy.ts";
 import { ClusterError, type Connection } from "./connection.ts";
 
 export interface DraftInput {
@@ -26,6 +28,8 @@ export interface DraftInput {
   readonly cluster: DraftCluster;
   /** Whether an object that the files lack may come from a remote source. */
   readonly isRemote: (object: ObjectName) => boolean;
+  /** Asks the edge that runs on this machine. */
+  readonly unhealthy: () => Promise<UnhealthyAddresses>;
 }
 
 export interface Drafted extends Omit<OwnerOutcome, "untested"> {
@@ -46,9 +50,8 @@ export async function draftChanges(connection: Connection, input: DraftInput): P
     settings: () => withoutGuard(files.settings),
     removes: (object) => !isRemote(object),
   });
-  const outcome = await draft.settle({
-    collections: desiredOf(withEdgeChoices(files, served), sink),
-  });
+  const sent = withoutUnhealthy(withEdgeChoices(files, served), served, await input.unhealthy());
+  const outcome = await draft.settle({ collections: desiredOf(sent, sink) });
   return { ...outcome, cluster, targets: () => NO_TUNNELS };
 }
 
@@ -71,7 +74,7 @@ async function draftAtReplicas(
 ): Promise<Drafted | undefined> {
   const [sink, ...others] = receiverSinks(files.settings, name === undefined ? [] : [name]);
   if (sink === undefined || others.length > 0) return undefined;
-  const { namespace, source } = await findLease(connection, owner) ?? {};
+  const { namespace, source, report } = await findLease(connection, owner) ?? {};
   const settings = namespace === undefined
     ? undefined
     : await readReplicaSettings(connection, namespace);
@@ -87,7 +90,7 @@ async function draftAtReplicas(
   }
   const options = { settings: withoutGuard(settings), namespace: namespace!, asksServer: false };
   const { preview, draft } = await replicaPreviewer(connection, options);
-  const pushes = await pushesOf(files, sink, draft.objectsOf(owner, "before"));
+  const pushes = await pushesOf(files, sink, draft.objectsOf(owner, "before"), unhealthyIn(report));
   const { blocked } = (await preview([{ source: source!, pushes }])).sources[0]!;
   const targets: Drafted["targets"] = (side) => draft.targets(side);
   return { ...draft.outcomes.get(owner)!, blocked, cluster: draft.cluster, targets };
@@ -97,7 +100,10 @@ async function draftAtReplicas(
 async function findLease(
   { resources, signal }: Connection,
   owner: string,
-): Promise<{ readonly namespace: string; readonly source: string } | undefined> {
+): Promise<
+  | { readonly namespace: string; readonly source: string; readonly report: SiteReport | undefined }
+  | undefined
+> {
   const { client } = resources;
   const ifForbidden = <T>(fallback: T) => (error: unknown): T => {
     if (!hasStatus(error, 403)) throw error;
@@ -109,7 +115,7 @@ async function findLease(
   for (const namespace of all) {
     const leases = await listLeases(client, namespace, signal).catch(ifForbidden(undefined));
     const lease = leases?.values().find((one) => one.role === "owner" && one.owner === owner);
-    if (lease !== undefined) return { namespace, source: lease.source };
+    if (lease !== undefined) return { namespace, source: lease.source, report: lease.report };
   }
 }
 

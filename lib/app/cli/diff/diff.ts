@@ -9,21 +9,26 @@ import { errorText, safeJson, type Screens } from "../output/terminal.ts";
 /** Exit codes follow diff(1), except that a failure is 3 because 2 means a usage error. */
 const DIFF_EXIT = { equal: 0, different: 1, failure: 3 } as const;
 
-export interface DiffOptions extends Omit<AdminOptions, "config" | "admin"> {
+export interface DiffOutput {
+  readonly format: "text" | "json";
+  /** Whether the text shows the objects that services generate too. */
+  readonly verbose?: boolean | undefined;
+}
+
+export interface DiffOptions extends DiffOutput, Omit<AdminOptions, "config" | "admin"> {
   readonly old: string;
   readonly new: string;
-  readonly format: "text" | "json";
 }
 
 /** Prints the differences and returns one of {@link DIFF_EXIT}. */
 export function diff(options: DiffOptions, screens: Screens): Promise<number> {
-  return compare((side) => readSide(options[side], options), options.format, screens);
+  return compare((side) => readSide(options[side], options), options, screens);
 }
 
 /** Like {@link diff}, but loads sides with `read`, which may throw SideError or AdminError. */
 export function compare(
   read: (side: "old" | "new") => Promise<DiffSide>,
-  format: DiffOptions["format"],
+  output: DiffOutput,
   screens: Screens,
 ): Promise<number> {
   const make = async () => {
@@ -33,13 +38,13 @@ export function compare(
     const [before, after] = sides;
     return diffReport(withServedReplacements(before, after), withServedReplacements(after, before));
   };
-  return printReport(make, format, screens);
+  return printReport(make, output, screens);
 }
 
 /** Prints a report, or the SideError or AdminError of `make`. Returns one of {@link DIFF_EXIT}. */
 export async function printReport(
   make: () => Promise<DiffReport>,
-  format: DiffOptions["format"],
+  { format, verbose = false }: DiffOutput,
   { out, err }: Screens,
 ): Promise<number> {
   let report;
@@ -50,7 +55,9 @@ export async function printReport(
     await err.write(errorText(error));
     return DIFF_EXIT.failure;
   }
-  const text = format === "json" ? safeJson(report, 2) : diffLines(report, out.colours).join("\n");
+  const text = format === "json"
+    ? safeJson(report, 2)
+    : diffLines(report, { colours: out.colours, verbose }).join("\n");
   await out.write(`${text}\n`);
   return report.equal ? DIFF_EXIT.equal : DIFF_EXIT.different;
 }

@@ -17,6 +17,7 @@ export interface DiffFlags extends AdminTlsFlags, ClusterFlags {
   readonly store?: string;
   readonly tokenFile?: string;
   readonly format?: "text" | "json";
+  readonly verbose?: boolean;
 }
 
 const ADMIN_FLAGS = ["admin", "tokenFile", "ca", "cert", "key", "serverName"] as const;
@@ -79,6 +80,7 @@ function addDiffOptions(command: Command): Command {
     );
   return addClusterOptions(command)
     .option("--owner <name>", "Owner of the objects in the cluster (default: that of the sink)")
+    .option("-V, --verbose", "Also show the Istio objects that services generate")
     .addOption(formatOption("json"))
     .summary("Compare configurations, snapshots, instances or a cluster")
     .description(

@@ -12,7 +12,14 @@ export function withServedReplacements(side: DiffSide, other: DiffSide): DiffSid
   const files = collectionsOf(side);
   const kept = new ReplacementRoutes().keep(addedWeights(collectionsOf(other), files), files);
   if (kept === files) return side;
-  const routes = Array.from(kept.get(ROUTE)!, (resource) => ({ kind: ROUTE, resource }));
+  const own = new Map(
+    side.objects.filter(({ kind }) => kind === ROUTE).map((one) => [one.resource.name, one]),
+  );
+  const routes = Array.from(kept.get(ROUTE)!, (resource) => ({
+    ...own.get(resource.name),
+    kind: ROUTE,
+    resource,
+  }));
   return { ...side, objects: [...side.objects.filter(({ kind }) => kind !== ROUTE), ...routes] };
 }
 

@@ -4,6 +4,7 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import * as z from "zod";
+import { keyOf, type ObjectName } from "../../../base/model/blocks.ts";
 import { DEFAULT_STATUS } from "../../../base/model/health_check.ts";
 import type { ShownObject } from "../../../base/model/preview.ts";
 import { canonicalJson } from "../../../base/util/canonical_json.ts";
@@ -13,6 +14,13 @@ import { renderResource } from "../../../core/convert/render.ts";
 import { KINDS } from "../../../base/model/kind.ts";
 import type { Json, JsonObject } from "../../../base/wire/proto_json.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
+import {
+  compareServices,
+  type Comparison,
+  type ServiceState,
+} from "../../admin/description/compare.ts";
+import type { ObjectFields } from "../../admin/description/describe.ts";
+import { type ServiceChange, serviceChangeSchema } from "../../admin/description/schema.ts";
 import { portsOf, type ServiceSpec } from "../../admin/service_spec.ts";
 import { Secrets } from "../../../core/config/secrets.ts";
 import { diffSettings } from "./settings.ts";
@@ -74,6 +82,7 @@ export const diffSchema = z.object({
   new: side,
   equal: z.boolean(),
   leftOut: z.int().describe("Objects from remote sources, ignored if a side is a configuration."),
+  services: z.array(serviceChangeSchema).describe("The changes in the keys of the file."),
   collections: z.array(collection).describe("The collections that have objects on either side."),
   healthChecks: z.array(z.object({ name: z.string(), fields })).optional().describe(
     "The services on both sides whose check differs. Absent for a cluster.",
@@ -93,6 +102,8 @@ export type DiffReport = z.infer<typeof diffSchema>;
 /** The differences within one collection. */
 export type CollectionDiff = DiffReport["collections"][number];
 
+export type ObjectChanges = Pick<CollectionDiff, "kind" | "added" | "removed" | "changed">;
+
 /** An object on one side of a comparison. */
 export interface ComparedObject {
   readonly kind: string;
@@ -111,20 +122,88 @@ export function diffReport(before: DiffSide, after: DiffSide): DiffReport {
   const localOnly = before.localOnly || after.localOnly;
   const isCompared = ({ source }: SideObject) => !localOnly || source === undefined;
   const compared = ({ objects }: DiffSide) => objects.filter(isCompared).map(toCompared);
-  const { equal, ...changes } = diffObjects(compared(before), compared(after));
+  const [oldObjects, newObjects] = [compared(before), compared(after)];
+  const secrets = new Secrets();
+  const { equal, ...changes } = diffObjects(oldObjects, newObjects, secrets);
+  const described = diffServices({
+    before: sideState(before, oldObjects),
+    after: sideState(after, newObjects),
+    objects: changedIn(changes.collections),
+    edited: new Set([before, after].flatMap(({ fileKeys }) => [...fileKeys?.keys() ?? []])),
+    secrets,
+  });
   const leftOut = [...before.objects, ...after.objects].filter((one) => !isCompared(one)).length;
   const healthChecks = diffChecks(before, after);
+  const services = before.fileKeys && after.fileKeys
+    ? described
+    : withChecks(described, healthChecks);
   const settings = before.configuration && after.configuration &&
     diffSettings(before.configuration, after.configuration).map(toSchemaChange);
   return {
     old: sideOf(before),
     new: sideOf(after),
-    equal: equal && healthChecks.length === 0 && !settings?.length,
+    equal: equal && services.length + healthChecks.length === 0 && !settings?.length,
     leftOut,
+    services,
     ...changes,
     healthChecks,
     ...(settings && { settings }),
   };
+}
+
+/** An instance of 0.10.0 lists its health checks, but no other keys. */
+function withChecks(
+  services: readonly ServiceChange[],
+  healthChecks: NonNullable<DiffReport["healthChecks"]>,
+): ServiceChange[] {
+  const byName = new Map(services.map((one) => [one.name, one]));
+  for (const { name, fields } of healthChecks) {
+    const keys = fields.map(({ path, old, new: now }) => (
+      { key: path, old: JSON.stringify(old), new: JSON.stringify(now) }
+    ));
+    const known = byName.get(name) ?? { name, verb: "changed", keys: [], objects: [] };
+    byName.set(name, { ...known, keys: [...known.keys, ...keys] });
+  }
+  return [...byName.values()];
+}
+
+function sideState(side: DiffSide, compared: readonly ComparedObject[]): ServiceState {
+  const objects = new Map(side.objects.map((one) => [`${one.kind} ${one.resource.name}`, one]));
+  const { fileKeys } = side;
+  return {
+    object: readerOf(compared, ({ toJson }) => toJson()),
+    isManifest: (object) => objects.get(keyOf(object))?.isManifest,
+    fileKeys: (name) =>
+      objects.get(keyOf({ kind: SERVICE_ENTRY, name }))?.source === undefined
+        ? fileKeys && (fileKeys.get(name) ?? {})
+        : undefined,
+  };
+}
+
+export function readerOf<One extends ObjectName>(
+  objects: readonly One[],
+  fieldsOf: (object: One) => ObjectFields,
+): ServiceState["object"] {
+  const byKey = new Map(objects.map((one) => [keyOf(one), one]));
+  return (name) => {
+    const object = byKey.get(keyOf(name));
+    return object && fieldsOf(object);
+  };
+}
+
+/** Lists the objects that are added, removed or changed. */
+export function changedIn(collections: readonly ObjectChanges[]): ObjectName[] {
+  return collections.flatMap(({ kind, added, removed, changed }) =>
+    [...added, ...removed, ...changed].map(({ name }) => ({ kind, name }))
+  );
+}
+
+export function diffServices(comparison: Comparison): ServiceChange[] {
+  const work = compareServices(comparison);
+  for (;;) {
+    const step = work.next();
+    if (step.done) return step.value;
+  }
 }
 
 function diffChecks(before: DiffSide, after: DiffSide): NonNullable<DiffReport["healthChecks"]> {
@@ -170,6 +249,7 @@ function checkedHostOf(entry: SideObject): string | undefined {
 export function diffObjects(
   before: readonly ComparedObject[],
   after: readonly ComparedObject[],
+  secrets: Secrets,
 ): Pick<DiffReport, "equal" | "collections" | "total"> {
   const [oldObjects, newObjects] = [byKind(before), byKind(after)];
   const kinds = new Set([
@@ -177,7 +257,6 @@ export function diffObjects(
     ...oldObjects.keys(),
     ...newObjects.keys(),
   ]);
-  const secrets = new Secrets();
   const collections = [...kinds].filter((kind) => oldObjects.has(kind) || newObjects.has(kind))
     .map((kind) =>
       diffCollection(kind, oldObjects.get(kind) ?? NONE, newObjects.get(kind) ?? NONE, secrets)

@@ -1,6 +1,8 @@
 /** Reads one side of a comparison from a configuration, a stored snapshot or a running instance. */
 import { resourceLineSchema } from "../../admin/resource_schema.ts";
 import { checkSettingsOf } from "../../admin/check_settings.ts";
+import { fileKeysOf } from "../../admin/description/file_keys.ts";
+import type { Description } from "../../../base/model/description.ts";
 import type { JsonObject } from "../../../base/wire/proto_json.ts";
 import { explain } from "../../../base/log/log.ts";
 import type { Resource } from "../../../base/model/resource.ts";
@@ -23,6 +25,8 @@ export interface SideObject {
   readonly resource: Resource;
   /** The remote source of the object. Absent if it comes from local files. */
   readonly source?: string;
+  /** Whether it is hand-written. Unknown for a remote source, and for an instance of 0.10.0. */
+  readonly isManifest?: boolean;
 }
 
 /** One side of a comparison. */
@@ -34,6 +38,8 @@ export interface DiffSide {
   readonly objects: readonly SideObject[];
   /** The health checks, by service. */
   readonly checks: ReadonlyMap<string, JsonObject>;
+  /** The keys that the objects of local services do not show. An instance of 0.10.0 has none. */
+  readonly fileKeys?: ReadonlyMap<string, Description>;
   /** Set only for a configuration. */
   readonly configuration?: Configuration;
   /** Whether the side contains only objects from local files. */
@@ -91,24 +97,25 @@ export async function readSide(
 function configSide(config: string): DiffSide {
   const read = readValidConfig(config);
   const remarks = describeOffline(read);
-  const checks = checksIn(read.services.map(({ record }) => record));
   return {
     label: inputName(config),
-    objects: objectsOf(read),
-    checks,
+    objects: objectsOf(read).map((one) => ({ ...one, isManifest: one.service === undefined })),
+    ...keysIn(read.services.map(({ record }) => record)),
     configuration: read,
     localOnly: true,
     remarks,
   };
 }
 
-function checksIn(records: Iterable<Resource>): Map<string, JsonObject> {
+function keysIn(records: Iterable<Resource>): Pick<DiffSide, "checks" | "fileKeys"> {
+  const fileKeys = new Map<string, Description>();
   const checks = new Map<string, JsonObject>();
   for (const record of records) {
     const check = checkSettingsOf(record);
     if (check !== undefined) checks.set(record.name, check);
+    fileKeys.set(record.name, fileKeysOf(record));
   }
-  return checks;
+  return { checks, fileKeys };
 }
 
 /** Reads a configuration. Throws a {@link SideError} if it has errors. */
@@ -126,16 +133,19 @@ function storedSide(path: string): DiffSide {
     label: path,
     snapshot: snapshot.id,
     objects: [...objectsIn(snapshot)],
-    checks: checksIn(snapshot.services),
+    ...keysIn(snapshot.services),
     localOnly: false,
   };
 }
 
-function* objectsIn({ collections, origins }: Snapshot): Generator<SideObject, void, void> {
+function* objectsIn(
+  { collections, origins, manifests }: Snapshot,
+): Generator<SideObject, void, void> {
   for (const [kind, collection] of collections) {
     for (const resource of collection) {
       const source = sourceOf(origins, kind, resource.name);
-      yield { kind, resource, ...(source === undefined ? {} : { source }) };
+      const isManifest = manifests?.get(`${kind} ${resource.name}`) !== undefined;
+      yield { kind, resource, ...(source === undefined ? { isManifest } : { source }) };
     }
   }
 }
@@ -152,10 +162,11 @@ export async function runningSide(
   const label = options.admin ?? "the running instance";
   const selection = new URLSearchParams({
     ...(id !== undefined && { snapshot: id }),
-    ...(only === undefined ? { checks: "true" } : { kind: only }),
+    ...(only === undefined ? { checks: "true", keys: "true" } : { kind: only }),
   });
   const checks = new Map<string, JsonObject>();
   const objects: SideObject[] = [];
+  let fileKeys: Map<string, Description> | undefined;
   let snapshot: string | undefined;
   let isComplete = false;
   for await (const line of streamAdminLines(options, `/api/v1/resources?${selection}`)) {
@@ -165,18 +176,25 @@ export async function runningSide(
     }
     const { data } = read;
     if ("end" in data) isComplete = true;
-    else if ("snapshot" in data) snapshot = data.snapshot;
+    else if ("snapshot" in data) {
+      snapshot = data.snapshot;
+      if (data.hasKeys) fileKeys = new Map();
+    } else if ("keys" in data) fileKeys?.set(data.service, data.keys);
     else if ("healthCheck" in data) checks.set(data.service, data.healthCheck as JsonObject);
     else {
-      const { kind, name, version, source, bytes } = data;
+      const { kind, name, version, source, isManifest = false, bytes } = data;
       const resource = { name, version, bytes: Uint8Array.fromBase64(bytes) };
-      objects.push({ kind, resource, ...(source === undefined ? {} : { source }) });
+      objects.push({
+        kind,
+        resource,
+        ...(source === undefined ? fileKeys && { isManifest } : { source }),
+      });
     }
   }
   if (!isComplete || snapshot === undefined) {
     throw new SideError(`truncated response from ${label}`);
   }
-  return { label, snapshot, objects, checks, localOnly: false };
+  return { label, snapshot, objects, checks, ...(fileKeys && { fileKeys }), localOnly: false };
 }
 
 /** The blocked objects that a comparison names. */

@@ -1,6 +1,15 @@
 /** Formats a comparison as text. */
 import { leavesOf } from "./leaves.ts";
-import { type CollectionDiff, type DiffReport, isEqual } from "./report.ts";
+import {
+  changedIn,
+  type CollectionDiff,
+  type DiffReport,
+  isEqual,
+  type ObjectChanges,
+} from "./report.ts";
+import type { ServiceChange } from "../../admin/description/schema.ts";
+import { changeLines, headlineOf } from "../../admin/description/text.ts";
+import { keyOf } from "../../../base/model/blocks.ts";
 import { escapeControls } from "../../../base/util/display.ts";
 import type { Json } from "../../../base/wire/proto_json.ts";
 import { createStyler, type Styler } from "../output/terminal.ts";
@@ -15,34 +24,83 @@ const MAX_VALUE_LENGTH = 160;
 /** Maximum number of fields listed per object. The rest are only counted. */
 const MAX_FIELDS = 100;
 
-/** The hosts, ports and endpoints that are named for a new service. */
+/** The hosts, ports and endpoints that are named for a new hand-written ServiceEntry. */
 const MAX_ITEMS = 20;
 
-/** Lists each object that differs, followed by object and byte counts per collection. */
-export function diffLines(report: DiffReport, colours: boolean): readonly string[] {
+/** A longer name of a service does not widen the column for the others. */
+const MAX_NAME_WIDTH = 32;
+
+const MARKS = { removed: ["-", "bad"], added: ["+", "good"], changed: ["~", "warn"] } as const;
+
+export interface Layout {
+  readonly colours: boolean;
+  /** Whether to show the objects that services generate too. */
+  readonly verbose: boolean;
+}
+
+/** Lists the services and the other objects that differ. */
+export function diffLines(report: DiffReport, { colours, verbose }: Layout): readonly string[] {
   const styled = createStyler(colours);
-  const { leftOut, collections, equal, skipped = [], healthChecks = [], settings = [] } = report;
-  return [
-    styled(`--- ${headOf(report.old)}`, "bold"),
-    styled(`+++ ${headOf(report.new)}`, "bold"),
+  const { leftOut, services, collections, equal, skipped = [] } = report;
+  const others = withoutExplained(collections, services);
+  // The lines of the services have the settings under `services`.
+  const settings = report.settings?.filter(({ path }) => !path.startsWith("services")) ?? [];
+  const totals = [
+    headlineOf(services, changedIn(others).length),
+    settings.length > 0 && `${plural(settings.length, "setting")} changed`,
+    skipped.length > 0 && `skipped ${plural(skipped.length, "object")} (!)`,
+    equal && "no differences",
+  ].filter(Boolean).join("; ");
+  const changes = [
+    ...serviceLines(services, styled),
     ...settingLines(settings, styled),
-    ...collections.flatMap((one) => objectLines(one, styled)),
-    ...healthChecks.flatMap(({ name, fields }) => [
-      styled(`~ health check of ${name}`, "warn"),
-      ...fieldLines(fields, styled),
-    ]),
+    ...(verbose ? collections : others).flatMap((one) => objectLines(one, styled, verbose)),
     ...skipped.map(({ kind, name, reason }) =>
       styled(`! ${kind} ${name}`, "bad") + `  ${escapeControls(reason)}`
     ),
-    "",
-    ...(equal ? ["no differences"] : []),
-    ...(settings.length > 0 ? [`${plural(settings.length, "setting")} changed`] : []),
-    ...tableOf(report, colours),
-    ...(skipped.length > 0 ? [`skipped ${plural(skipped.length, "object")} (!)`] : []),
-    ...(leftOut > 0
-      ? [`ignored ${leftOut} from remote sources: a configuration contains only local objects`]
-      : []),
   ];
+  const ignored =
+    `ignored ${leftOut} from remote sources: a configuration contains only local objects`;
+  const paragraphs = [
+    [styled(`--- ${headOf(report.old)}`, "bold"), styled(`+++ ${headOf(report.new)}`, "bold")],
+    [totals, leftOut > 0 ? ignored : ""].filter(Boolean),
+    changes,
+    verbose ? tableOf(report, colours) : [],
+  ];
+  return paragraphs.filter(({ length }) => length > 0).flatMap((lines) => ["", ...lines]).slice(1);
+}
+
+/** Every line starts with the mark of its service, by which a `diff` block colours it. */
+export function serviceLines(changes: readonly ServiceChange[], styled: Styler): string[] {
+  const width = changes.map(({ name }) => name.length).filter((one) => one <= MAX_NAME_WIDTH)
+    .reduce((a, b) => Math.max(a, b), 0);
+  return changes.flatMap((change) => {
+    const [mark, style] = MARKS[change.verb];
+    const name = escapeControls(change.name).padEnd(width);
+    return firstFields(
+      changeLines(change).map((line, index) =>
+        styled(`${mark} ${index === 0 ? name : " ".repeat(name.length)}`, style) +
+        `  ${escapeControls(line)}`
+      ),
+    );
+  });
+}
+
+/** Leaves out the objects whose changes the keys of a service account for. */
+export function withoutExplained(
+  collections: readonly ObjectChanges[],
+  services: readonly ServiceChange[],
+): ObjectChanges[] {
+  const explained = new Set(services.flatMap(({ objects }) => objects));
+  return collections.map(({ kind, added, removed, changed }) => {
+    const isOther = ({ name }: { name: string }): boolean => !explained.has(keyOf({ kind, name }));
+    return {
+      kind,
+      added: added.filter(isOther),
+      removed: removed.filter(isOther),
+      changed: changed.filter(isOther),
+    };
+  });
 }
 
 function headOf({ label, snapshot, owner }: DiffReport["old"]): string {
@@ -51,9 +109,9 @@ function headOf({ label, snapshot, owner }: DiffReport["old"]): string {
 }
 
 export function objectLines(
-  { kind, added, removed, changed }: Pick<CollectionDiff, "kind" | "added" | "removed" | "changed">,
+  { kind, added, removed, changed }: ObjectChanges,
   styled: Styler,
-  showsSizes = true,
+  showsSizes: boolean,
 ): string[] {
   const size = (bytes: string | number): string => showsSizes ? `  ${bytes} bytes` : "";
   // The spec shows what an added or removed rule does. Without one, its size stands in.
@@ -68,7 +126,7 @@ export function objectLines(
     ]),
     ...added.flatMap((one) => [
       ...wholeLines(styled(`+ ${kind} ${one.name}`, "good"), one),
-      ...one.service === undefined ? [] : serviceLines(one.service),
+      ...one.service === undefined ? [] : entryLines(one.service),
     ]),
   ];
 }
@@ -89,7 +147,7 @@ function settingLines(settings: Fields, styled: Styler): string[] {
 
 type AddedService = NonNullable<CollectionDiff["added"][number]["service"]>;
 
-function serviceLines(service: AddedService): string[] {
+function entryLines(service: AddedService): string[] {
   const lines = [
     `hosts: ${listFirst(service.hosts, MAX_ITEMS)}`,
     `ports: ${listFirst(service.ports, MAX_ITEMS)}`,

@@ -18,6 +18,7 @@ import { safeJson } from "../output/terminal.ts";
 import { folderProblems } from "./delivery.ts";
 import { previewerOf } from "./previewer.ts";
 import { plainReport, type PreviewedSite, previewReport, siteReport } from "./report.ts";
+import { otherSiteFinder } from "./services.ts";
 import { SiteFiles } from "./site_files.ts";
 import { earlyRemovals, waitingSites } from "./site_moves.ts";
 import { previewMarkdown, previewText } from "./text.ts";
@@ -30,6 +31,7 @@ export interface PreviewOptions {
   /** The names of the sinks that lead to this receiver. If empty, any may. */
   readonly sinks: readonly string[];
   readonly strict: boolean;
+  readonly verbose: boolean;
   readonly format: "text" | "json" | "markdown";
 }
 
@@ -51,9 +53,9 @@ export function previewFiles(
       const sites = await new FleetPreview(options, folders, target).run();
       const report = previewReport(sites, options.strict);
       const texts = {
-        text: () => previewText(report, out.colours),
+        text: () => previewText(report, { colours: out.colours, verbose: options.verbose }),
         json: () => `${safeJson(report, 2)}\n`,
-        markdown: () => previewMarkdown(report),
+        markdown: () => previewMarkdown(report, options.verbose),
       };
       await out.write(texts[options.format]());
       return report.ok ? EXIT.ok : EXIT.failure;
@@ -158,7 +160,8 @@ class FleetPreview {
       }
       const early = earlyRemovals(changes, this.#fleet.sites);
       for (const [index, { site, files }] of loaded.entries()) {
-        const report = siteReport(site, files, sources[index]!, early.get(site));
+        const otherSiteOf = otherSiteFinder(changes, this.#fleet.sites, site);
+        const report = siteReport(site, files, sources[index]!, otherSiteOf, early.get(site));
         const isUnharmed = report.result === "unconfirmed" && this.#runsItsFolder(site);
         if (!isUnharmed) this.#add(report);
         if (report.result !== "fails") this.#addReportedIneffective(site);

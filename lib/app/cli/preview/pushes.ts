@@ -1,5 +1,4 @@
 /** Works out what the edge of a site would send to its receiver, if it ran these files. */
-import type { SiteProblem } from "../../../base/model/fleet.ts";
 import { shortHostDomain } from "../../../base/model/full_host.ts";
 import { KINDS } from "../../../base/model/kind.ts";
 import { sinkFacts } from "../../../base/model/peer_rules.ts";
@@ -15,7 +14,7 @@ import type { Source } from "../../../sources/plugin/source.ts";
 import { pushesFor } from "../../kinds/mcp/diagnose_dry_run.ts";
 import * as sourceKinds from "../../kinds/sources.ts";
 import { resourceOf, withEdgeChoices } from "./edge_choices.ts";
-import { withoutUnhealthy } from "./unhealthy.ts";
+import { type UnhealthyAddresses, withoutUnhealthy } from "./unhealthy.ts";
 
 /** The receiver itself says what it does not take. */
 const ANY_RECEIVER = {
@@ -31,12 +30,12 @@ export function receiverSinks({ sinks }: Settings, names: readonly string[]): Mc
   ) as McpSinkSettings[];
 }
 
-/** `served` has the site's objects at the receiver, and `reported` the problems of its edge. */
+/** `served` has the site's objects at the receiver, and `reported` what its edge has found. */
 export function pushesOf(
   files: Snapshot,
   sink: McpSinkSettings,
   served: readonly ShownObject[],
-  reported: readonly SiteProblem[] = [],
+  reported: UnhealthyAddresses,
 ): Promise<Uint8Array[]> {
   const snapshot = withoutUnhealthy(withEdgeChoices(files, served), served, reported);
   const view = viewsOf(snapshot);

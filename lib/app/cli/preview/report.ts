@@ -7,10 +7,20 @@ import type { FleetSite } from "../../../base/model/fleet.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../../base/model/kind.ts";
 import type { SourcePreview } from "../../../base/model/preview.ts";
 import { plural } from "../../../base/util/text.ts";
+import { Secrets } from "../../../core/config/secrets.ts";
 import { Collection } from "../../../core/snapshot/collection.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { servicesOf } from "../../../core/snapshot/services.ts";
-import { comparedOf, diffObjects, diffSchema } from "../diff/report.ts";
+import type { Snapshot } from "../../../core/snapshot/snapshot.ts";
+import { serviceChangeSchema } from "../../admin/description/schema.ts";
+import {
+  changedIn,
+  comparedOf,
+  diffObjects,
+  diffSchema,
+  type ObjectChanges,
+} from "../diff/report.ts";
+import { serviceChangesOf } from "./services.ts";
 
 const problem = z.object({
   code: z.string().describe(
@@ -39,10 +49,11 @@ const site = z.object({
   ),
   problems: z.array(problem).describe("The reasons why the site fails."),
   warnings: z.array(problem).describe("The warnings about its files. Each `code` is a rule's id."),
+  changes: z.array(serviceChangeSchema).describe("The changes in the keys of the files."),
   services: z.array(z.object({
     name: z.string().optional().describe("Absent for the objects that belong to no service."),
     objects: z.array(objects),
-  })).describe("The changes that would be served, with the addresses in the files."),
+  })).describe("The objects that would change, with the addresses in the files."),
   unknown: z.array(z.string()).describe("What the preview cannot know."),
   passesStrict: z.boolean().describe(
     "False if the site fails, has a warning, or may send something that the preview has not seen.",
@@ -60,6 +71,7 @@ export type PreviewProblem = z.infer<typeof problem>;
 
 /** The facts about a site that come from its files. */
 export interface FileFacts {
+  readonly snapshot: Snapshot;
   /** The names of the entries, whether or not they would be served. */
   readonly entries: readonly string[];
   /** The parts of the files that the edge would accept, but not serve. */
@@ -85,16 +97,18 @@ export function previewReport(sites: readonly PreviewedSite[], isStrict: boolean
 /** Returns the report of a site that was not previewed. Without a problem, it runs these files. */
 export function plainReport(name: string, problems: readonly PreviewProblem[] = []): PreviewedSite {
   const result = problems.length > 0 ? "fails" : "unchanged";
-  const nothing = { warnings: [], services: [], unknown: [] };
+  const nothing = { warnings: [], changes: [], services: [], unknown: [] };
   return { name, result, problems: [...problems], ...nothing, passesStrict: result !== "fails" };
 }
 
 export function siteReport(
-  { name, memberOf }: Pick<FleetSite, "name" | "memberOf">,
+  site: Pick<FleetSite, "name" | "memberOf" | "report">,
   files: FileFacts,
   preview: SourcePreview,
+  otherSiteOf: (host: string) => string | undefined,
   earlyRemovals: readonly PreviewProblem[] = [],
 ): PreviewedSite {
+  const { name, memberOf } = site;
   const { before, after, blocked, held, untested } = preview;
   const entries = [...before, ...after].filter(({ kind }) => kind === SERVICE_ENTRY);
   const names = new Set([...entries.map((one) => one.name), ...files.entries]);
@@ -126,9 +140,17 @@ export function siteReport(
   problems.push(...files.ineffective, ...earlyRemovals);
   const moves = blocked.filter(({ code, waitsFor }) => code === "moving" && waitsFor === undefined)
     .map(({ name, reason }) => `${name} would wait: ${reason}`);
-  const services = changesByService(preview, nameOf);
-  const result = problems.length > 0 ? "fails" : services.length > 0 ? "changes" : "unconfirmed";
-  const turn = memberOf === undefined || services.length === 0
+  const secrets = new Secrets();
+  const { collections } = diffObjects(before.map(comparedOf), after.map(comparedOf), secrets);
+  const services = objectsByService(collections, nameOf);
+  const { changes, unknown: unknownKeys } = serviceChangesOf({
+    ...{ site, preview, secrets, otherSiteOf },
+    files: files.snapshot,
+    objects: changedIn(collections),
+  });
+  const hasChanges = services.length + changes.length > 0;
+  const result = problems.length > 0 ? "fails" : hasChanges ? "changes" : "unconfirmed";
+  const turn = memberOf === undefined || !hasChanges
     ? []
     : [`whether this edge is the one that the receiver serves for the HA pair ${memberOf}`];
   const { warnings, unknownInput, unknownHealth } = files;
@@ -138,8 +160,9 @@ export function siteReport(
     ...(moves.length > 0 && { note: [...new Set(moves)].join("; ") }),
     problems,
     warnings: [...warnings],
+    changes,
     services,
-    unknown: [...unknownInput, ...unknownHealth, ...untested, ...turn],
+    unknown: [...unknownInput, ...unknownHealth, ...unknownKeys, ...untested, ...turn],
     // No edit could end the other unknowns, such as the admission policies under a read-only role.
     passesStrict: problems.length + warnings.length + unknownInput.length === 0,
   };
@@ -153,15 +176,14 @@ function causesAmong(blocked: readonly BlockedObject[]): BlockedObject[] {
     .sort((a, b) => Number(a.waitsFor !== undefined) - Number(b.waitsFor !== undefined));
 }
 
-function changesByService(
-  { before, after }: SourcePreview,
+function objectsByService(
+  collections: readonly ObjectChanges[],
   serviceOf: (object: ObjectName) => string | undefined,
 ): PreviewedSite["services"] {
   const services = new Map<string | undefined, Map<string, z.infer<typeof objects>>>();
   const groupOf = (kind: string, { name }: { readonly name: string }): z.infer<typeof objects> =>
     services.getOrInsert(serviceOf({ kind, name }), new Map())
       .getOrInsert(kind, { kind, added: [], removed: [], changed: [] });
-  const { collections } = diffObjects(before.map(comparedOf), after.map(comparedOf));
   for (const { kind, added, removed, changed } of collections) {
     for (const one of added) groupOf(kind, one).added.push(one);
     for (const one of removed) groupOf(kind, one).removed.push(one);

@@ -21,7 +21,7 @@ import { filesOutside } from "./delivery.ts";
 import { pushesOf, receiverSinks } from "./pushes.ts";
 import { refusalsOf } from "./refusals.ts";
 import type { FileFacts, PreviewProblem } from "./report.ts";
-import { drainsIgnoredForHealth } from "./unhealthy.ts";
+import { drainsIgnoredForHealth, unhealthyIn } from "./unhealthy.ts";
 
 export class SiteFiles implements FileFacts {
   /** Empty if the files can be previewed. */
@@ -76,7 +76,7 @@ export class SiteFiles implements FileFacts {
     const files = this.#snapshot!;
     await this.#judgeEdit(files, served, report);
     if (this.problems.length > 0) return undefined;
-    const reported = report?.problems;
+    const reported = unhealthyIn(report);
     const sinks = receiverSinks(files.settings, sinkNames);
     const all = await Promise.all(sinks.map((sink) => pushesOf(files, sink, served, reported)));
     const forms = new Set(all.map((pushes) => pushes.map((one) => one.toBase64()).join()));
@@ -108,7 +108,7 @@ export class SiteFiles implements FileFacts {
     this.problems.push(...certain.map((one) => problemOf(one)));
     this.#doubtful = possible.map(({ position }) => shortPath(position!.file));
     const { findings } = await contentFindings(this.#read);
-    const drains = drainsIgnoredForHealth(files, served, report?.problems ?? []).map((one) => ({
+    const drains = drainsIgnoredForHealth(files, served, unhealthyIn(report)).map((one) => ({
       ...one,
       position: this.positionOf({ kind: SERVICE_ENTRY, name: one.subject! }, one.subject)!,
     }));
@@ -125,6 +125,10 @@ export class SiteFiles implements FileFacts {
     if (owner === undefined) return undefined;
     const position = positionOf(resolve(folder, owner.file), pathOf(owner) ?? []);
     return { ...position, file: shortPath(position.file) };
+  }
+
+  get snapshot(): Snapshot {
+    return this.#snapshot!;
   }
 
   get entries(): string[] {

@@ -1,7 +1,10 @@
 /** Formats a preview for a terminal, and as Markdown for a comment on a pull request. */
+import { keyOf } from "../../../base/model/blocks.ts";
 import { escapeControls } from "../../../base/util/display.ts";
-import { plural } from "../../../base/util/text.ts";
-import { objectLines } from "../diff/text.ts";
+import { listFirst, plural } from "../../../base/util/text.ts";
+import { headlineOf } from "../../admin/description/text.ts";
+import { changedIn, type ObjectChanges } from "../diff/report.ts";
+import { type Layout, objectLines, serviceLines, withoutExplained } from "../diff/text.ts";
 import { createStyler, type Styler } from "../output/terminal.ts";
 import type { PreviewedSite, PreviewProblem, PreviewReport } from "./report.ts";
 
@@ -15,51 +18,91 @@ const RESULTS: Readonly<Record<PreviewedSite["result"], string>> = {
 /** GitHub refuses a comment of more than 65,536 characters. */
 const MAX_COMMENT = 60_000;
 
-export function previewText(report: PreviewReport, colours: boolean): string {
+/** The part of a comment for what is not known, in characters. */
+const MAX_UNKNOWN = 4000;
+
+/** The sites that are named for one such gap. */
+const MAX_NAMED = 5;
+
+export function previewText(report: PreviewReport, { colours, verbose }: Layout): string {
   const styled = createStyler(colours);
-  const sites = report.sites.flatMap((site) => [
-    styled(`${escapeControls(site.name)}: ${RESULTS[site.result]}`, "bold"),
-    ...siteLines(site, styled).map((line) => `  ${line}`),
-  ]);
-  return [...sites, "", totalsOf(report), ""].join("\n");
+  const sites = report.sites.flatMap((site) => {
+    const unknown = site.unknown.map((one) => styled(`? not known: ${escapeControls(one)}`, "dim"));
+    const lines = [...siteLines(site, styled, verbose), ...unknown];
+    return [styled(titleOf(site), "bold"), ...lines.map((line) => `  ${line}`)];
+  });
+  const headline = changesOf(report);
+  return [...headline ? [headline, ""] : [], ...sites, "", totalsOf(report), ""].join("\n");
 }
 
 /** Whatever comes from a file is in a code block, where it can neither format nor mention anyone. */
-export function previewMarkdown(report: PreviewReport): string {
-  const parts = [`**Pinnace preview:** ${totalsOf(report)}`];
-  let room = MAX_COMMENT;
-  for (const site of report.sites.filter(({ result, note }) => result !== "unchanged" || note)) {
-    const all = [
-      `${escapeControls(site.name)}: ${RESULTS[site.result]}`,
-      ...siteLines(site, createStyler(false)).map((line) => `  ${line}`),
-    ];
-    const longest = all.flatMap((line) => line.match(/`+/g) ?? [])
-      .reduce((length, run) => Math.max(length, run.length), 2);
-    const fence = "`".repeat(longest + 1);
-    room -= 2 * fence.length + "text\n\n\n".length;
-    const lines = all.filter((line) => (room -= line.length + 1) >= 0);
-    if (lines.length > 0) parts.push([`${fence}text`, ...lines, fence].join("\n"));
-    if (room >= 0) continue;
-    parts.push("The rest is too long for a comment. Run the command without `--format markdown`.");
-    break;
-  }
+export function previewMarkdown(report: PreviewReport, verbose: boolean): string {
+  const shown = report.sites.filter(({ result, note }) => result !== "unchanged" || note);
+  const changes = shown
+    .flatMap((site) => ["", titleOf(site), ...siteLines(site, createStyler(false), verbose)]);
+  const unknown = Map.groupBy(
+    shown.flatMap(({ name, unknown }) => unknown.map((text) => ({ name, text }))),
+    ({ text }) => text,
+  );
+  const doubts = Array.from(
+    unknown,
+    ([text, sites]) =>
+      escapeControls(`${listFirst(sites.map(({ name }) => name), MAX_NAMED)}: ${text}`),
+  );
+  const verdict = report.ok ? "" : "**fails**; ";
+  const parts = [
+    `**Pinnace preview:** ${verdict}${changesOf(report) || "no service would change"}`,
+    ...codeBlock("diff", changes.slice(1), MAX_COMMENT - MAX_UNKNOWN),
+    totalsOf(report),
+    ...doubts.length === 0 ? [] : [
+      "<details><summary>What the preview cannot know</summary>",
+      ...codeBlock("text", doubts, MAX_UNKNOWN),
+      "</details>",
+    ],
+  ];
   return `${parts.join("\n\n")}\n`;
 }
 
-function siteLines(site: PreviewedSite, styled: Styler): string[] {
-  const { problems, warnings, services, unknown, note } = site;
+/** Returns paragraphs of about `room` characters at most. No line can end the block. */
+function codeBlock(language: string, all: readonly string[], room: number): string[] {
+  const longest = all.flatMap((line) => line.match(/`+/g) ?? [])
+    .reduce((length, run) => Math.max(length, run.length), 2);
+  const fence = "`".repeat(longest + 1);
+  let left = room - 2 * fence.length;
+  const lines = all.filter((line) => (left -= line.length + 1) >= 0);
+  return [
+    ...lines.length > 0 ? [[fence + language, ...lines, fence].join("\n")] : [],
+    ...lines.length < all.length
+      ? ["The rest is too long for a comment. Run the command without `--format markdown`."]
+      : [],
+  ];
+}
+
+function titleOf({ name, result }: PreviewedSite): string {
+  return `${escapeControls(name)}: ${RESULTS[result]}`;
+}
+
+function siteLines(site: PreviewedSite, styled: Styler, verbose: boolean): string[] {
+  const { problems, warnings, changes, note } = site;
   return [
     ...note === undefined ? [] : [styled(`note: ${note}`, "dim")],
     ...problems.flatMap((one) => problemLines(one, (text) => styled(`! ${text}`, "bad"))),
+    ...serviceLines(changes, styled),
+    ...objectsOf(site, verbose).flatMap((one) => objectLines(one, styled, false)),
     ...warnings.flatMap((one) =>
       problemLines(one, (text) => styled(`warning: ${text} [${one.code}]`, "warn"))
     ),
-    ...services.flatMap(({ name, objects }) => [
-      name === undefined ? "other objects" : `service ${escapeControls(name)}`,
-      ...objects.flatMap((one) => objectLines(one, styled, false)).map((line) => `  ${line}`),
-    ]),
-    ...unknown.map((one) => styled(`? not known: ${escapeControls(one)}`, "dim")),
   ];
+}
+
+function objectsOf({ services, changes }: PreviewedSite, verbose: boolean): ObjectChanges[] {
+  const all = services.flatMap(({ objects }) => objects);
+  return verbose ? all : withoutExplained(all, changes);
+}
+
+function changesOf({ sites }: PreviewReport): string {
+  const others = new Set(sites.flatMap((site) => changedIn(objectsOf(site, false)).map(keyOf)));
+  return headlineOf(sites.flatMap(({ changes }) => changes), others.size);
 }
 
 function problemLines(

@@ -4,7 +4,7 @@
  */
 import { machinesName } from "../../../base/model/cluster_move.ts";
 import type { Finding } from "../../../base/model/finding.ts";
-import type { SiteProblem } from "../../../base/model/fleet.ts";
+import type { SiteReport } from "../../../base/model/fleet.ts";
 import type { ShownObject } from "../../../base/model/preview.ts";
 import type { Resource } from "../../../base/model/resource.ts";
 import { parseRecord } from "../../../base/model/service_record.ts";
@@ -15,10 +15,24 @@ import { mappings } from "../../../kubernetes/sink/live/spec_summary.ts";
 import { drainIgnoredForHealth } from "../../admin/ignored_drain.ts";
 import { labelIfAllFailed, withdraw } from "../../health/withdraw.ts";
 
+/** By service. */
+export type UnhealthyAddresses = ReadonlyMap<string, readonly string[]>;
+
+/** The problems name only the first few, and are all that an edge of 0.10.0 reports. */
+export function unhealthyIn(report: SiteReport | undefined): UnhealthyAddresses {
+  const { problems = [], keys } = report ?? {};
+  return new Map([
+    ...problems.flatMap(({ subject = "", unhealthy }) =>
+      unhealthy ? [[subject, unhealthy] as const] : []
+    ),
+    ...Object.entries(keys?.unhealthy ?? {}),
+  ]);
+}
+
 export function withoutUnhealthy(
   files: Snapshot,
   served: readonly ShownObject[],
-  reported: readonly SiteProblem[],
+  reported: UnhealthyAddresses,
 ): Snapshot {
   const entries = files.collections.get(SERVICE_ENTRY)!;
   const edited = failingIn(files, served, reported).flatMap(({ record, failed }) => {
@@ -37,7 +51,7 @@ export function withoutUnhealthy(
 export function drainsIgnoredForHealth(
   files: Snapshot,
   served: readonly ShownObject[],
-  reported: readonly SiteProblem[],
+  reported: UnhealthyAddresses,
 ): Finding[] {
   return failingIn(files, served, reported).flatMap(({ record, failed }) =>
     drainIgnoredForHealth(record, withdraw(record, undefined, failed).edit?.record) ?? []
@@ -47,9 +61,9 @@ export function drainsIgnoredForHealth(
 function failingIn(
   files: Snapshot,
   served: readonly ShownObject[],
-  reported: readonly SiteProblem[],
+  reported: UnhealthyAddresses,
 ): { readonly record: Resource; readonly failed: Map<number, number> }[] {
-  return reported.flatMap(({ subject = "", unhealthy = [] }) => {
+  return [...reported].flatMap(([subject, unhealthy]) => {
     const record = files.services.get(subject);
     if (record === undefined) return [];
     const names = entryNames(record);

@@ -40,10 +40,10 @@ export function addSnapshotCommands(program: Command, exit: Exit): void {
   );
   add("show", "Print the resources of a snapshot").argument("<id>", ID_HELP)
     .addOption(formatOption("names", "yaml", "json"));
-  add("diff", "Compare two snapshots field by field").argument("<old>", ID_HELP)
-    .argument("[new]", "Snapshot to compare with (default: the published one)").addOption(
-      formatOption("json"),
-    );
+  add("diff", "Compare the services and objects of two snapshots").argument("<old>", ID_HELP)
+    .argument("[new]", "Snapshot to compare with (default: the published one)")
+    .option("-V, --verbose", "Also show the Istio objects that services generate")
+    .addOption(formatOption("json"));
   add("pin", "Serve a snapshot to all peers, regardless of the configuration").argument(
     "<id>",
     ID_HELP,

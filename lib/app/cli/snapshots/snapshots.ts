@@ -20,6 +20,7 @@ import { plural } from "../../../base/util/text.ts";
 export interface SnapshotFlags extends AdminOptions {
   readonly format?: string;
   readonly wave?: string;
+  readonly verbose?: boolean;
   readonly force?: boolean;
 }
 
@@ -61,7 +62,7 @@ export function show(flags: SnapshotFlags, [id]: string[]): Promise<number> {
 export function diff(flags: SnapshotFlags, [old, newer]: string[]): Promise<number> {
   return compare(
     (side) => runningSide(flags, side === "old" ? old : newer),
-    flags.format === "json" ? "json" : "text",
+    { format: flags.format === "json" ? "json" : "text", verbose: flags.verbose },
     standardScreens(),
   );
 }
@@ -116,8 +117,9 @@ function linesOf({ snapshots, rollout: { pin, waves }, held, heldSources }: List
   ];
 }
 
-function describeChange({ resources, causes }: SnapshotChange): string {
-  const groups = changedGroups(resources)
+function describeChange(change: SnapshotChange): string {
+  const { causes } = change;
+  const groups = changedGroups(change)
     .map(({ verb, names, count }) => `${verb} ${summarizeNames(names, count)}`);
   const what = groups.join("; ") || "changed no resources";
   return causes.length === 0 ? what : `${what} (by ${formatCauses(causes)})`;

@@ -36,6 +36,7 @@ import {
   unencryptedSubject,
 } from "../../../base/model/wire_phrases.ts";
 import { classifyFailure } from "../../../sites/fleet/failure_class.ts";
+import { reportKeys } from "./keys_report.ts";
 import { isIdleAt, reportServices, type ServiceEvidence } from "./service_report.ts";
 import { sinkUse } from "../client_certificates.ts";
 
@@ -153,6 +154,8 @@ export function buildReport(state: EdgeState, audience: ReportAudience): SiteRep
   const certificateExpires = certificate && expiryToReport(certificate, state.now);
   const primaries = state.primaryKnowledge?.(audience.has);
   const summaries = audience.isFiltered ? undefined : state.summaries;
+  const keys = state.records && audience.entries &&
+    reportKeys(state.records, audience.entries, ailing, checks);
   return boundReport({
     version: VERSION,
     services: audience.services,
@@ -174,6 +177,7 @@ export function buildReport(state: EdgeState, audience: ReportAudience): SiteRep
     health,
     ...(audience.files && { files: { ...audience.files, ...(summaries && { summaries }) } }),
     ...(primaries && { primaries }),
+    ...(keys && { keys }),
   });
 }
 

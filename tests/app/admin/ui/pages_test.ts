@@ -88,17 +88,17 @@ fullTest(
       const orders = textOf(await shows(edge, "service?name=shop/orders", /prod-eu sink Has it/));
       assertMatch(orders, /Origin pinnace.yaml/);
       assertMatch(orders, /istio Rejected It rejected a push prod-us sink Unknown/);
-      assertMatch(orders, /192.0.2.11 grpc-443=8443 192.0.2.12 draining/);
+      assertMatch(orders, /192.0.2.11 grpc-443=8443 192.0.2.12 drained/);
       await shows(edge, "service?name=shop/stock", /gateway envoy Unconfirmed/);
       await shows(edge, "service?name=shop/billing", /istio Has it/);
       await shows(receiver, "services?q=192.0.2.11", /1 service found .* shop\/orders .* edge-fra/);
       await shows(receiver, "", /edge-fra Connected 3 services/);
     });
 
-    await t.step("the diff shows each field, and its command rolls back", async () => {
-      const diff = await shows(edge, linkTo(overview, "change"), /2 resources changed/);
-      assertMatch(textOf(diff), /- spec.endpoints\[0\].address: "192.0.2.10" \+ \S+ "192.0.2.11"/);
-      assertMatch(textOf(diff), /added ServiceEntry shop\/stock \+ spec.hosts/);
+    await t.step("the diff shows each key, and its command rolls back", async () => {
+      const diff = await shows(edge, linkTo(overview, "change"), /1 service added, 1 changed/);
+      assertMatch(textOf(diff), /orders ~ endpoints: - 192.0.2.10, \+ 192.0.2.11/);
+      assertMatch(textOf(diff), /added service shop\/stock \+ 443:8443\/GRPC at /);
       istiod.answer = "ack";
       await run(edge, commandsOf(diff)[0]!);
       await shows(
@@ -170,7 +170,7 @@ fullTest(
     await shows(
       edge,
       diff,
-      /118 resources changed .* removed ServiceEntry shop\/s1002 .* 1–50 of 118/,
+      /118 services removed .* removed service shop\/s1002 .* 1–50 of 118/,
     );
   },
 );

@@ -71,3 +71,35 @@ fullTest("services: the pages of a receiver agree on its sites", async (t) => {
     await shows(edge, "", /1 failing 1 refused of 3 services/);
   });
 });
+
+fullTest("services: the pages and the search have encryption, sites and states", async () => {
+  await using mesh = new Mesh();
+  await mesh.start({ merge: "endpoints", mergeSameName: true });
+  const at = (address: string, more = {}) => ({ address, ports: { http: 1 }, ...more });
+  const orders = mesh.service("orders", ["a"], {
+    healthCheck: { tcp: true, interval: "1s", unhealthyAfter: 1 },
+  });
+  orders.endpoints.push(at("127.0.0.8"));
+  const endpoints = [at("127.0.0.5"), at("127.0.0.6", { drain: true })];
+  const pay = mesh.service("pay", [], { endpoints, tls: { sni: "pay.example.org" } });
+  const pos = (address: string) => mesh.service("pos", [], { endpoints: [at(address)] });
+  const edge = await mesh.edge("fra", [orders, pay, pos("127.0.0.2")]);
+  await mesh.edge("lis", [pos("127.0.0.3")]);
+
+  for (const one of [edge, mesh.receiver]) {
+    const finds = (q: string, name: string) =>
+      shows(one, `services?q=${q}`, new RegExp(`1 service found.* shop/${name} `));
+    for (const q of ["127.0.0.6", "drained", "tls+for+pay.example.org"]) await finds(q, "pay");
+    await finds("127.0.0.8+withdrawn", "orders");
+    await shows(one, "services", /HTTP plaintext .*HTTP TLS for pay.example.org .*\(drained\)/);
+    await shows(
+      one,
+      "service?name=shop/pay",
+      /Encryption TLS for pay.example.org .* tls \{sni: pay.example.org\} .*127.0.0.6\S* drained/,
+    );
+    await shows(one, "service?name=shop/orders", /Endpoints .* 127.0.0.8 withdrawn/);
+  }
+  const sites = /127.0.0.2:1 at fra through the tunnel at \S+ fra .*127.0.0.3:1 at lis .* lis /;
+  await shows(mesh.receiver, "service?name=shop/pos", sites);
+  await shows(mesh.receiver, "services?q=%22lis%22", /1 service found.* shop\/pos /);
+});

@@ -77,10 +77,11 @@ Deno.test("cluster diff: shows that a conflict also keeps a renamed entry", asyn
   stub.addEntry("shop/old", "ams", {}, { hosts: ["a.example"] });
   const { code, stdout } = await diff(stub, "p.yaml");
   assertEquals(stdout.split("\n").slice(2), [
-    "! ServiceEntry shop/a  not written: the name belongs to fra",
-    "! ServiceEntry shop/old  not deleted: it waits for ServiceEntry shop/a",
     "",
     "skipped 2 objects (!)",
+    "",
+    "! ServiceEntry shop/a  not written: the name belongs to fra",
+    "! ServiceEntry shop/old  not deleted: it waits for ServiceEntry shop/a",
     "",
   ]);
   assertEquals(code, 1);
@@ -89,7 +90,7 @@ Deno.test("cluster diff: shows that a conflict also keeps a renamed entry", asyn
 Deno.test("cluster diff: applies the collections of the sink that feeds a receiver", async () => {
   await using stub = await StubCluster.start({ "p.yaml": config() });
   const args = ["diff", ...stub.flags, stub.at("p.yaml")];
-  assertMatch((await pinnace(...args)).stdout, /\n\+ ServiceEntry shop\/a /);
+  assertMatch((await pinnace(...args)).stdout, /\n\+ shop\/a /);
   assertMatch((await pinnace(...args, "--sink", "hub")).stdout, /\nno differences\n/);
 });
 

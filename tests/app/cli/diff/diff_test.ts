@@ -83,9 +83,11 @@ async function store(path: string, snapshot: Snapshot, sequence: number): Promis
   return `${path}/snapshots/${name}`;
 }
 
-Deno.test("diff: shows added, removed and changed objects with fields and sizes", async () => {
+Deno.test("diff: --verbose and JSON show the objects with fields and sizes", async () => {
   await using dir = await folder({ "a.yaml": OLD, "b.yaml": NEW });
-  const { code, out, err } = await run(`${dir.path}/a.yaml`, `${dir.path}/b.yaml`);
+  const { code, out, err } = await run(`${dir.path}/a.yaml`, `${dir.path}/b.yaml`, {
+    verbose: true,
+  });
   assertEquals([code, err], [1, ""]);
   assertMatch(out, /^- ServiceEntry default\/old {2}\d+ bytes$/m);
   assertMatch(out, /^\+ ServiceEntry default\/new {2}\d+ bytes$/m);
@@ -105,11 +107,52 @@ Deno.test("diff: shows added, removed and changed objects with fields and sizes"
   ]);
 });
 
-Deno.test("diff: shows a new service's hosts, ports and endpoints", async () => {
-  await using dir = await folder({ "a.yaml": OLD, "b.yaml": NEW });
+Deno.test("diff: counts services, and starts with what callers lose", async () => {
+  await using dir = await folder({ "a.yaml": OLD, "b.yaml": `${NEW}    timeout: 1500ms\n` });
   const { out } = await run(`${dir.path}/a.yaml`, `${dir.path}/b.yaml`);
-  const lines = ["hosts: new.default.svc.cluster.local", "ports: 80/HTTP", "endpoints: 192.0.2.3"];
-  assertStringIncludes(out, lines.map((line) => `\n    ${line}`).join(""));
+  assertEquals(out.split("\n").slice(3), [
+    "1 service added, 1 changed, 1 removed",
+    "",
+    "- default/old     pods can no longer call old.default.svc.cluster.local",
+    "+ default/new     80/HTTP at 192.0.2.3",
+    "+                 timeout: 1.5s",
+    "~ default/orders  split: v1 80 → 50, v2 20 → 50",
+    "",
+  ]);
+});
+
+Deno.test("diff: shows the keys that no object has, also for an instance", async () => {
+  await using dir = await folder({ "a.yaml": OLD });
+  await using other = await folder({ "b.yaml": `${OLD}    aliases: [b]\n    minHealthy: 50%\n` });
+  await using server = await running(published(`${other.path}/b.yaml`));
+  for (const side of [`${other.path}/b.yaml`, `http://${server.address}`]) {
+    const { code, out } = await run(`${dir.path}/a.yaml`, side);
+    assertMatch(out, /\n\n~ default\/old {2}minHealthy: unset → 50%\n~ +aliases: unset → b\n$/);
+    assertEquals(code, 1);
+  }
+  const { settings } = await report(`${dir.path}/a.yaml`, `${other.path}/b.yaml`);
+  assertEquals(settings!.map((one) => one.new), [["b"], 0.5]);
+});
+
+Deno.test("diff: a renamed service keeps its callers, and a manifest shows its fields", async () => {
+  const file = (
+    name: string,
+    timeout: string,
+  ) => `services: [{ name: ${name}, hosts: [a.example], ports: [80/HTTP], endpoints: [192.0.2.1] }]
+---
+apiVersion: networking.istio.io/v1
+kind: VirtualService
+metadata: { name: a }
+spec:
+  hosts: [a.example]
+  http: [{ timeout: ${timeout}, route: [{ destination: { host: a.example } }] }]`;
+  const renamed = await runOnTexts(file("a", "1s"), file("b", "1s"));
+  assertStringIncludes(renamed.stdout, "- default/a  calls to a.example go to default/b\n");
+  const { stdout } = await runOnTexts(file("a", "1s"), file("a", "2s"));
+  assertMatch(
+    stdout,
+    /\n1 object changed\n\n~ VirtualService default\/a\n +spec.http.*"1s" → "2s"/,
+  );
 });
 
 Deno.test("diff: shows a changed health check of a file, a store and an instance", async () => {
@@ -123,10 +166,9 @@ Deno.test("diff: shows a changed health check of a file, a store and an instance
   for (const side of [`${dir.path}/a.yaml`, stored, `http://${server.address}`]) {
     const { code, out } = await run(side, `${other.path}/b.yaml`);
     assertEquals([code, out.includes("secret"), out.includes("no differences")], [1, false, false]);
-    assertStringIncludes(out, "~ health check of default/old\n");
-    assertStringIncludes(out, 'healthCheck.http: "/a" → "/b"');
-    assertMatch(out, /healthCheck.headers.*x-tenant.*: "\(hidden/);
-    assertMatch((await run(side, `${other.path}/none.yaml`)).out, /healthCheck.*: - /);
+    assertStringIncludes(out, "~ default/old  healthCheck.http: /a → /b\n");
+    assertMatch(out, /healthCheck.headers.*x-tenant: \(hidden/);
+    assertMatch((await run(side, `${other.path}/none.yaml`)).out, /healthCheck: .* → unset/);
     assertEquals((await run(side, `${dir.path}/a.yaml`)).code, 0);
   }
 });
@@ -168,7 +210,7 @@ Deno.test("diff: ignores objects from remote sources if one side is a configurat
   assertEquals(code, 0);
   assertMatch(out, /^ignored 1 from remote sources/m);
   await using before = await running(local);
-  const both = await run(`http://${before.address}`, at);
+  const both = await run(`http://${before.address}`, at, { verbose: true });
   assertEquals(both.code, 1);
   // Without a credential, the instance withholds bytes that it cannot search for secrets.
   assertMatch(both.out, /^\+ ServiceEntry far\/away {2}0 bytes$/m);
@@ -187,7 +229,7 @@ Deno.test("diff: reports undecodable objects as changed, with the reason", async
   await using two = await withGateway("2");
   const { code, out } = await run(`http://${one.address}`, `http://${two.address}`);
   assertEquals(code, 1);
-  assertMatch(out, /^~ Gateway a\/b .*\n {4}cannot compare fields: /m);
+  assertMatch(out, /^~ Gateway a\/b\n {4}cannot compare fields: /m);
   assert(!out.includes("\x1b"));
 });
 

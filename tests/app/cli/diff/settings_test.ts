@@ -1,5 +1,5 @@
 /** The settings in `pinnace diff`. The first tests walk the schema, so they cover future keys. */
-import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import * as z from "zod";
 import { diffSchema } from "../../../../lib/app/cli/diff/report.ts";
 import { registerKinds } from "../../../../lib/app/daemon/config/kinds.ts";
@@ -128,10 +128,6 @@ Deno.test("diff of settings: shows only what has changed", async () => {
       'peers[1].match.id: "b" → "a"',
     ]],
     [SINK, SINK.replace("tls: tls", "tls: ./tls"), ['sinks[0].tls.folder: "tls" → "./tls"']],
-    [SERVICE, SERVICE.replace("name: a", "name: a, aliases: [b], minHealthy: 50%"), [
-      'services["default/a"].aliases: + ["b"]',
-      'services["default/a"].minHealthy: + 0.5',
-    ]],
     [
       "sinks: [{ address: r.example:1, wave: 2 }]\npeers: [{ match: {} }]",
       "sinks: [{ address: r.example:1, wave: 2 }]\npeers: [{ match: {}, wave: 1 }]",
@@ -199,7 +195,7 @@ Deno.test("diff of settings: compares variables as written, and shows none of th
 Deno.test("diff: an added or removed rule shows what it does, without secret headers", async () => {
   const limited = SERVICE.replace("name: a", "name: a, timeout: 1ms");
   for (const [sign, before, after] of [["+", SERVICE, limited], ["-", limited, SERVICE]]) {
-    const { stdout } = await run(before, after);
+    const { stdout } = await run(before, after, "--verbose");
     assertStringIncludes(stdout, `${sign} VirtualService default/a\n    spec.hosts: [`);
     assertStringIncludes(stdout, '    spec.http[0].timeout: "0.001s"\n');
   }
@@ -239,5 +235,8 @@ Deno.test("diff: a health check's path is shown without its secret parameters", 
     `healthCheck: { http: "/up?token=${token}&lag=1MB" } }]`;
   const { code, stdout } = await run(checked(SECRET), checked(`${SECRET}x`));
   assertEquals(code, 1);
-  assertStringIncludes(stdout, '"/up?token=(hidden 1)&lag=1MB" → "/up?token=(hidden 2)&lag=1MB"');
+  assertMatch(
+    stdout,
+    /http: \/up\?token=\(hidden, (\w+)\)&lag=1MB → \/up\?token=\(hidden, (?!\1)\w+\)&lag=1MB\n/,
+  );
 });

@@ -45,13 +45,16 @@ for (const kind of RECEIVERS) {
     await step("a tunnelled endpoint has the address of the files", async () => {
       const edited = service("till-0", { endpoints: ["127.0.9.7:8080"] });
       repository.propose("lis", { services: [edited, ...MANY.slice(1)] });
-      const text = await says(0, /service shop\/till-0\n +~ ServiceEntry shop\/till-0\n/);
-      for (const part of ["127.0.9.1", "127.0.9.7", "8080"]) assertStringIncludes(text, part);
+      await says(0, /^ +~ shop\/till-0 {2}endpoints: - 127.0.9.1, \+ 127.0.9.7:8080$/m);
     });
 
     await step("the last object of a kind is removed", async () => {
       repository.propose("ams", { services: [service("orders"), service("mail")] });
-      await says(0, /^ +- VirtualService shop\/mail$/m);
+      await says(
+        0,
+        /^1 service changed\n\nams: would change\n +~ shop\/mail {2}timeout: 1s → unset\n/,
+      );
+      await says(0, /^ +- VirtualService shop\/mail$/m, "--verbose");
     });
 
     await step("a refusal has its place and remedy, and a service may change sites", async () => {
@@ -62,13 +65,13 @@ for (const kind of RECEIVERS) {
       repository.propose("ams", { services: [] });
       await says(
         0,
-        /^ams: would change[^]*- ServiceEntry shop\/orders[^]*\+ ServiceEntry shop\/orders/,
+        /^ams: would change[^]*- shop\/orders +pods can no longer call[^]*\+ shop\/orders/m,
       );
     });
 
     await step("a large removal is held", async () => {
       repository.propose("lis", { services: MANY.slice(0, 2) });
-      assertNotMatch(await says(1, /would hold the removal of 20 of 22/), /- ServiceEntry/);
+      assertNotMatch(await says(1, /would hold the removal of 20 of 22/), /- shop\//);
     });
 
     await step("a folder needs a site, and a site that is served needs a folder", async () => {
@@ -102,7 +105,7 @@ for (const kind of RECEIVERS) {
       repository.propose("ams", { sinks: [{ ...repository.sinkOf("ams"), tunnel: true }] });
       await says(
         0,
-        /~ ServiceEntry shop\/orders\n +metadata.annotations.pinnace-tunnel: \+ "true"/,
+        /~ shop\/orders +tunnel: unset → true/,
       );
     });
 
@@ -111,17 +114,17 @@ for (const kind of RECEIVERS) {
       const services = [service("orders"), service("mail", { timeout: "2s" })];
       const sinks = [repository.sinkOf("ams"), other];
       repository.propose("ams", { services, sinks });
-      await says(0, /~ VirtualService shop\/mail/);
+      await says(0, /~ shop\/mail +timeout/);
       repository.propose("ams", { services, sinks: [sinks[0], { ...other, tunnel: true }] });
       await says(1, /the sinks hub, other get different objects\n.*--sink/);
-      assertNotMatch(await says(0, /~ VirtualService shop\/mail/, "--sink", "hub"), /tunnel/);
+      assertNotMatch(await says(0, /~ shop\/mail +timeout/, "--sink", "hub"), /tunnel/);
       await says(1, /the files have no sink typo/, "--sink", "typo");
     });
 
     await step("a removal shows beside a registry, and --strict fails on the unknown", async () => {
       const include = [{ consul: "http://127.0.0.1:2" }];
       repository.propose("ams", { include, services: [service("orders")] });
-      await says(0, /- ServiceEntry shop\/mail[^]*not known: the services of its registries/);
+      await says(0, /- shop\/mail[^]*not known: the services of its registries/);
       await says(1, /--strict fails/, "--strict");
     });
 
@@ -159,7 +162,7 @@ for (const kind of RECEIVERS) {
       const waited = await checkout.fleet("--wait");
       assertEquals([waited.code, /nothing\s+loads/.test(waited.stderr)], [1, true]);
       repository.propose("ams", { include: ["services/new.yaml"] });
-      await says(0, /\+ ServiceEntry shop\/new/, "--strict");
+      await says(0, /\+ shop\/new/, "--strict");
       await Deno.remove(`${checkout.path}/ams/services`, { recursive: true });
     });
 
@@ -169,13 +172,18 @@ for (const kind of RECEIVERS) {
       for (const format of ["text", "json", "markdown"]) {
         assertNotMatch(await says(0, /\(hidden 1\)/, "-o", format), /s3cret|\p{Cc}(?<!\n)/u);
       }
-      await says(0, /\n````text\nams: would change\n[^]*@team[^]*\n````\n$/, "-o", "markdown");
+      await says(
+        0,
+        /\n````diff\nams: would change\n[^]*^~ .*@team[^]*\n````\n\n2 sites/m,
+        "-o",
+        "markdown",
+      );
     });
 
     await step("an offline site with the same folder is no change", async () => {
       await repository.stopSite("lis");
       await says(0, /^lis: no change\n {2}note: .*not connected[^]* 0 to change/m, "--strict");
-      await says(0, /^lis: no change\n {2}note: /m, "-o", "markdown");
+      await says(0, /^lis: no change\nnote: /m, "-o", "markdown");
     });
 
     if (kind === "single") {
@@ -217,7 +225,7 @@ for (const kind of RECEIVERS) {
       const before = await repository.served();
       await says(0, /not known: the cluster's admission policies/);
       const text = await says(1, /shop\/new: .*webhook denied/, ...repository.writerFlags);
-      assertNotMatch(text, /not known|\+ ServiceEntry/);
+      assertNotMatch(text, /not known|\+ shop\//);
       assertEquals(await repository.served(), before);
     });
 
@@ -229,7 +237,7 @@ for (const kind of RECEIVERS) {
       assertEquals([same.code, same.stderr], [0, gap], same.stdout);
       repository.propose("lis", { services: [service("till-0", { endpoints: ["127.0.9.7"] })] });
       const { code, stdout } = await diff();
-      assertMatch(stdout, /- ServiceEntry shop\/till-9[^]*127\.0\.9\.7/);
+      assertMatch(stdout, /- shop\/till-9 [^]*127\.0\.9\.7/);
       assertEquals(code, 1);
     });
 
@@ -293,7 +301,7 @@ for (const kind of RECEIVERS) {
     repository.propose("lis", { services: [service("till", { endpoints: ["[::1]:8080"] })] });
     assertEquals(await changesOf(repository), ["lis shop/till"]);
     const { stdout } = await repository.check();
-    assertMatch(stdout, /~ ServiceEntry shop\/till\n +spec.endpoints\[0\].ports.*8080.*\n(?! {4})/);
+    assertMatch(stdout, /~ shop\/till +endpoints: - ::1, \+ \[::1\]:8080\n(?! +~)/);
   });
 
   fullTest(`check --files: a withdrawn endpoint is no change (${kind})`, async () => {
@@ -302,15 +310,23 @@ for (const kind of RECEIVERS) {
     const healthCheck = { tcp: true, port: backend.addr.port, interval: "1s", unhealthyAfter: 1 };
     const checked = (...endpoints: string[]) => service("orders", { endpoints, healthCheck });
     const dead = service("dead", { healthCheck });
-    const orders = checked("127.0.0.1", "127.0.9.1", "127.0.9.2");
+    // A problem in a report names only five addresses.
+    const failing = [1, 2, 4, 5, 6, 7, 8].map((last) => `127.0.9.${last}`);
+    const orders = checked("127.0.0.1", ...failing);
     await repository.addSite("ams", [orders, dead]);
     await until("the site reports its dead backends", async () => {
       const { stdout } = await repository.checkout.fleet("-o", "json");
-      return JSON.parse(stdout).sites[0]?.report?.counts.unhealthyEndpoints === 3;
+      return JSON.parse(stdout).sites[0]?.report?.counts.unhealthyEndpoints === 8;
     }, { every: 300 });
     assertEquals(await repository.merge(), []);
     repository.propose("ams", { services: [orders, dead, service("mail")] });
     assertEquals(await changesOf(repository), ["ams shop/mail"]);
+    if (kind === "replicas") {
+      repository.reset();
+      const flags = [...repository.flags.slice(0, 2), "--owner", sourceOf("ams")];
+      const { code, stdout } = await pinnace("diff", ...flags, repository.fileOf("ams"));
+      assertEquals(code, 0, stdout);
+    }
     repository.propose("ams", { services: [checked("127.0.0.1", "127.0.9.1", "127.0.9.3"), dead] });
     const { stdout } = await repository.check();
     assertEquals(stdout.match(/127\.0\.9\.\d/g), ["127.0.9.3"]);
@@ -451,7 +467,7 @@ fullTest("check --files: the printed grant of a kind ends the refusal", async ()
   const refused = await previewWith({ kinds: ["ServiceEntry"] });
   assertEquals(refused.code, 1);
   const granted = await previewWith(load(/`(kinds: .*?)`/.exec(refused.stdout)[1]));
-  assertMatch(granted.stdout, /\+ VirtualService shop\/mail/);
+  assertMatch(granted.stdout, /~ shop\/mail +timeout: unset → 1s/);
   assertEquals(granted.code, 0);
 });
 

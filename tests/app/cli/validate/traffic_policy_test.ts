@@ -126,7 +126,8 @@ Deno.test("trafficPolicy: explain and diff show the generated rule", async () =>
   await using after = await folder({ "p.yaml": service(SPLIT, POOL) });
   const explained = await pinnace("explain", "pay", "--config", `${after.path}/p.yaml`);
   assertMatch(explained.stdout, /DestinationRule.*subsets, split, trafficPolicy/);
-  const { stdout } = await pinnace("diff", before.path, after.path);
+  const { stdout } = await pinnace("diff", before.path, after.path, "--verbose");
+  assertMatch(stdout, /pay {2}trafficPolicy: unset → .*maxConnections/);
   assertMatch(stdout, /DestinationRule[^]*maxConnections/);
 });
 
