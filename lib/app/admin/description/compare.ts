@@ -129,8 +129,10 @@ function isImplied(
   if (key === "subsets") return edited.has("split") && hasOnlyImpliedSubsets(before, after);
   if (key === "retries") return item === "retryRemoteLocalities" && edited.has("failover");
   if (key !== "endpoints" || old === undefined || now === undefined) return false;
-  // In a cluster, a tunnelled endpoint has only the labels that a rule uses.
-  return edited.has("tunnel") && (withoutLabels(old) === now || withoutLabels(now) === old);
+  // In a cluster, a tunnelled or shared endpoint has only the labels that a rule uses.
+  if (withoutLabels(now) === old) return edited.has("tunnel");
+  return withoutLabels(old) === now &&
+    ["tunnel", "split", "subsets"].some((one) => edited.has(one));
 }
 
 function wholeChange(key: string, old: KeyValue | undefined, now: KeyValue | undefined): KeyChange {

@@ -45,7 +45,9 @@ export function lossOf(keys: Description, keeperOf: (host: string) => string | u
   return Array.from(byKeeper, ([keeper, all]) => {
     const hosts = listFirst(all, MAX_ITEMS);
     if (keeper !== undefined) return `calls to ${hosts} go to ${keeper}`;
-    if (keys.toCluster !== undefined) return `calls to ${hosts} go only to the Kubernetes Service`;
+    if (keys.toCluster !== undefined) {
+      return `the machines get no more calls to ${hosts}, which fail unless its Kubernetes Service has pods`;
+    }
     // The mesh's `outboundTrafficPolicy` decides whether a name that DNS knows can still be called.
     return all.every((host) => /\.svc\./.test(host)) || keys.endpoints !== undefined
       ? `pods can no longer call ${hosts}`

@@ -1,6 +1,7 @@
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { ConfigRecordStore } from "../../../../lib/core/store/config_record.ts";
 import { disk } from "../../../../lib/core/store/file_system.ts";
+import { quickLaunch, Running } from "../../daemon/running.ts";
 import { pinnace } from "../command.ts";
 import { StubCluster } from "./stub_cluster.ts";
 
@@ -103,4 +104,15 @@ Deno.test("cluster diff: warns of a missing namespace, if the account may get na
     const { code, stderr } = await diff(stub, "p.yaml");
     assertEquals([code, stderr], [1, expected]);
   }
+});
+
+Deno.test("cluster diff: an endpoint that the running edge has withdrawn is no change", async () => {
+  using backend = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+  const check = `{ tcp: true, port: ${backend.addr.port}, interval: 1s, unhealthyAfter: 1 }`;
+  const services = SERVICES.replace("[192.0.2.1]", `[127.0.0.1, 127.0.9.1], healthCheck: ${check}`);
+  await using edge = await Running.start(quickLaunch(), services);
+  await edge.process.expect("a check fails", async () => (await edge.status()).health?.withdrawn);
+  await using stub = await StubCluster.start();
+  const { stdout } = await pinnace("diff", ...stub.flags, "--owner", "ams", edge.config);
+  assertMatch(stdout, /^\+ shop\/a {2}80\/HTTP at 127\.0\.0\.1$/m);
 });
