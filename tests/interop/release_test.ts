@@ -19,6 +19,7 @@ interopTest(
   async () => {
     const files = Deno.readDirSync(`${ROOT}/${WORKFLOWS}`);
     const workflows = Array.from(files, ({ name }) => `${WORKFLOWS}/${name}`);
+    workflows.push("docs/examples/git/github.yml");
     await assertClean("actionlint", "-shellcheck", binary("shellcheck"), ...workflows);
     const node = ["isolate", "boot", "cgroups"].map((name) => `tests/interop/requests/${name}.sh`);
     await assertClean(
