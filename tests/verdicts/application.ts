@@ -6,7 +6,7 @@
 import { type Cluster, PLURALS } from "../comparison/cluster_writer.ts";
 import type { Json } from "../comparison/memory_api.ts";
 import { setPod } from "../comparison/pods.ts";
-import { GATEWAY_PORT, gatewayHostOf, POD_LABELS, POD_PORTS } from "./calls.ts";
+import { gatewayHostOf, POD_LABELS, POD_PORTS } from "./calls.ts";
 import type { Gateway, Pods, SiteName } from "./events.ts";
 import { hostOf, nameOf, NAMESPACE } from "./files.ts";
 
@@ -32,8 +32,9 @@ export class Application {
     const subset = gateway === "subset" ? "pods" : undefined;
     const rule = { host, subsets: [{ name: subset, labels: POD_LABELS }] };
     await this.#set(`${ISTIO}/${PLURALS.DestinationRule}`, `app-${site}`, subset && rule);
-    const destination = { host, subset, port: { number: GATEWAY_PORT } };
-    const http = [{ route: [{ destination }] }];
+    const http = ports.map(({ port }) => (
+      { match: [{ port }], route: [{ destination: { host, subset, port: { number: port } } }] }
+    ));
     const route = { hosts: [gatewayHostOf(site)], gateways: ["public"], http };
     await this.#set(`${ISTIO}/${PLURALS.VirtualService}`, `app-${site}`, gateway && route);
   }

@@ -18,9 +18,6 @@ export type Calls = ReadonlyMap<string, string>;
 /** The ports of a Kubernetes Service, by number. */
 export const POD_PORTS: Readonly<Record<number, string>> = { 80: "http", 81: "http-more" };
 
-/** The port of the Service to which a gateway's route leads. */
-export const GATEWAY_PORT = 80;
-
 export const POD_LABELS = { version: "pod" };
 
 /** The host that sites share. Each site's files only divide that site's part of its calls. */
@@ -42,8 +39,13 @@ export function wantedCalls(services: readonly Declared[], site: SiteName, pods:
 }
 
 /** Returns where the calls through the application's gateway go. */
-export function gatewayCalls(objects: readonly IstioObject[], site: SiteName, pods: Pods): string {
-  return describe(meshOf(objects, site, pods).call(gatewayHostOf(site), GATEWAY_PORT));
+export function gatewayCalls(
+  objects: readonly IstioObject[],
+  site: SiteName,
+  pods: Pods,
+  port: number,
+): string {
+  return describe(meshOf(objects, site, pods).call(gatewayHostOf(site), port));
 }
 
 export function gatewayHostOf(site: SiteName): string {

@@ -25,10 +25,13 @@ export const CASES: Readonly<Record<string, Case>> = {
       { do: "deploy", site: "ams", gateway: "subset" },
     ],
   },
-  "only the first machine of a site is edited": {
+  "only the first machine of a site is edited, and then stops": {
     route: "single",
     hasSecond: true,
-    events: [{ do: "edit", site: "ams", missesSecond: true, blue: 90 }],
+    events: [
+      { do: "edit", site: "ams", missesSecond: true, blue: 90 },
+      { do: "stop", site: "ams" },
+    ],
   },
   "a member of a shared host is withdrawn": {
     route: "unreplicated",

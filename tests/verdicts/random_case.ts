@@ -42,6 +42,7 @@ class Author {
     this.#setup = {
       route,
       ...(hasReceiver(route) && random.chance(0.4) && { hasSecond: true }),
+      ...(hasReceiver(route) && random.chance(0.3) && { withdraws: true }),
     };
   }
 
@@ -81,12 +82,13 @@ class Author {
       };
     }
     const isChecked = Object.values(folder.services).some((one) => one.isChecked);
-    if (isChecked && this.#sites.length === 1 && chance(0.2)) return { do: "crash", site };
+    if (isChecked && chance(0.2)) return { do: "crash", site };
     const service: Role = pick(["orders", "orders", "pos", "pos", "till"]);
     const request = {
       site,
       service,
       ...(chance(0.2) && { flaw: this.#flaw() }),
+      ...(machines.length > 1 && chance(0.25) && { missesSecond: true }),
     };
     if (service in folder.services && chance(0.15)) return { do: "remove", ...request };
     const mayOutvote = isReplica && service === "pos" && this.#sites.length > 2;
@@ -100,7 +102,7 @@ class Author {
       drained: chance(0.35) ? ENDPOINTS.filter(() => chance(0.5)) : [],
       ...(service !== "pos" && chance(0.4) && { blue: pick([0, 50, 90, 100]) }),
       ...(service === "orders" && chance(isMoving ? 0.8 : 0.3) &&
-        { toCluster: this.#setup.route === "unreplicated" ? 0 : pick([0, 20, 100]) }),
+        { toCluster: pick([0, 20, 100]) }),
     };
   }
 

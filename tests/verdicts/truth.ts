@@ -4,7 +4,7 @@
  * @module
  */
 import type { IstioObject } from "../comparison/streams.ts";
-import { GATEWAY_PORT, gatewayCalls, servedCalls, serviceOfCall, wantedCalls } from "./calls.ts";
+import { gatewayCalls, servedCalls, serviceOfCall, wantedCalls } from "./calls.ts";
 import {
   type Folder,
   type Machine,
@@ -110,7 +110,7 @@ export class Truth {
     if (viaGateway !== undefined) {
       const call = `${hostOf(nameOf(site, "orders"))} from the gateway`;
       wanted.set(call, viaGateway);
-      served.set(call, gatewayCalls(this.#objects, site, pods));
+      served.set(call, gatewayCalls(this.#objects, site, pods, folder.services.orders!.port));
     }
     const differences = new Map<string, string>();
     for (const call of new Set([...wanted.keys(), ...served.keys()])) {
@@ -131,10 +131,10 @@ export class Truth {
    */
   #wantedViaGateway(site: SiteName, folder: Folder): string | undefined {
     const { gateway, pods } = this.state.get(site)!;
-    const share = folder.services.orders?.toCluster;
+    const { port, toCluster: share } = folder.services.orders ?? {};
     if (gateway === undefined || share === undefined) return undefined;
     return wantedCalls(servicesOf(site, folder), site, share < 100 ? "ready" : pods)
-      .get(`${hostOf(nameOf(site, "orders"))}:${GATEWAY_PORT}`);
+      .get(`${hostOf(nameOf(site, "orders"))}:${port}`);
   }
 
   /** Over xds://, nothing watches the pods, so they are deployed while the folder sends them calls. */
