@@ -90,12 +90,13 @@ export class Truth {
   }
 
   /**
-   * Whether a share of `toCluster` may go to the machines for lack of a ready pod. Files with a flaw
-   * do not tell which share is served.
+   * Whether the machines may stand in for pods: their Service has no ready one, or a share lacks its
+   * Service. Files with a flaw do not tell which share is served.
    */
   lacksPods(site: SiteName): boolean {
     const { machines, pods } = this.state.get(site)!;
-    return writesToCluster(this.#setup.route) && pods !== "ready" &&
+    if (!writesToCluster(this.#setup.route) || pods === "ready") return false;
+    return pods === "unready" ||
       machines.some(({ folder }) => folder.flaw || folder.services.orders?.toCluster);
   }
 
