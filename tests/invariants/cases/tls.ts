@@ -4,7 +4,7 @@
  * @module
  */
 import type { Event } from "../events.ts";
-import { type Cases, confined, EDGE, MERGING, on, RECEIVERS, SEPARATE } from "./setups.ts";
+import { type Cases, confined, EDGE, MERGING, on, RECEIVERS, REPLICA, SEPARATE } from "./setups.ts";
 
 const ALL = [EDGE, ...SEPARATE, ...confined(RECEIVERS)];
 const WITH_TLS: Event = { do: "edit", site: "a", hasTls: true };
@@ -34,6 +34,15 @@ export const TLS_CASES: Cases = {
   "the cluster accepts an entry just after its TLS rule": on(
     [EDGE, ...SEPARATE],
     [{ do: "refuse", kind: "ServiceEntry" }, { ...WITH_TLS, wait: 300 }, { do: "accept" }],
+  ),
+  "the retry of a second service's entry would follow its TLS rule within the pause": on(
+    [EDGE, REPLICA],
+    [
+      WITH_TLS,
+      { do: "refuse", kind: "ServiceEntry" },
+      { ...WITH_TLS, service: 2, wait: 300 },
+      { do: "accept" },
+    ],
   ),
   "a site with TLS loses the grant for its host": on(confined(RECEIVERS), [
     WITH_TLS,
