@@ -8,7 +8,7 @@ import { jsonResponse } from "./memory_api.ts";
 import { IstiodReader } from "./readers.ts";
 import { Single } from "./single.ts";
 import type { IstioObject, SiteStream } from "./streams.ts";
-import { rule, SIMPLE } from "./tls_rules.ts";
+import { confinement, rule, SIMPLE, WITH_FILE } from "./tls_rules.ts";
 import { addressesIn, entry, HOST, served } from "./tls_service.ts";
 import { World } from "./world.ts";
 
@@ -88,6 +88,19 @@ for (const kind of ["single", "replica", "unreplicated"] as const) {
       assertEquals([await served(world), faults], [[B], []]);
     });
   }
+
+  fullTest(`${kind}: a host keeps its entry if its last member may not have its rule`, async () => {
+    await using world = new World(kind, "merge", confinement(["*.pay.test", HOST]));
+    const faults = await watch(world, [A, B]);
+    const owner = await world.connect("a", [entry(A), rule(SIMPLE), OTHER]);
+    await served(world);
+    const heir = await world.connect("b", [entry(B), rule(WITH_FILE)]);
+    assertEquals(await served(world), [A, B]);
+    await world.publish(owner, [OTHER]);
+    assertEquals([(await served(world)).includes(A), faults], [false, []]);
+    await world.publish(heir, [entry(B), rule(SIMPLE)]);
+    assertEquals([await served(world), faults], [[B], []]);
+  });
 
   for (const isOffline of [false, true]) {
     const title = `${kind}, ${isOffline ? "offline" : "connected"}`;

@@ -16,7 +16,8 @@ export function countByKind(collections: Collections): Record<string, number> {
 
 /**
  * Drops the resources outside `namespaces` (empty: all) and `kinds` (absent: all), and the entries
- * that would lose their TLS with them. If such an entry `stays`, it only loses its backends. Returns the same set if nothing is dropped.
+ * that would lose their TLS with them. If such an entry `stays`, it only loses its backends.
+ * Returns the same set if nothing is dropped.
  */
 export function limitTo(
   set: SourceSet,
@@ -38,11 +39,16 @@ export function limitTo(
     (kind, one) => isOutside(kind, one) || (kind === SERVICE_ENTRY && exposed.has(one.name)),
   );
   const emptied = exposed.keys().map((name) => set.collections.get(SERVICE_ENTRY)!.get(name)!)
-    .filter((entry) => !isOutside(SERVICE_ENTRY, entry) && stays(entry))
-    .map((entry) => ({ resource: lackingTls(entry), upstreamVersion: "" })).toArray();
-  if (emptied.length === 0) return rest;
+    .filter((entry) => !isOutside(SERVICE_ENTRY, entry) && stays(entry));
+  return withEmptiedEntries(rest, [...emptied]);
+}
+
+/** Puts entries that lack their TLS rule into a set, without their backends. */
+export function withEmptiedEntries(set: SourceSet, entries: readonly Resource[]): SourceSet {
+  if (entries.length === 0) return set;
+  const resources = entries.map((entry) => ({ resource: lackingTls(entry), upstreamVersion: "" }));
   const head = { incremental: true };
-  return applyPush(rest, { head, kindName: SERVICE_ENTRY, resources: emptied, removed: [] });
+  return applyPush(set, { head, kindName: SERVICE_ENTRY, resources, removed: [] });
 }
 
 /** Returns the same set if nothing is dropped. */

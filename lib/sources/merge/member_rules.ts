@@ -67,7 +67,7 @@ export class MemberRules {
 
   /** Records the rules of a source. Returns the sources that then need an {@link update}. */
   set(source: MergeSource, sent: Collection): MergeSource[] {
-    const before = this.#sent.get(source) ?? EMPTY;
+    const before = this.sentBy(source);
     if (sent.size === 0) this.#sent.delete(source);
     else this.#sent.set(source, sent);
     if (sent === before) return [];
@@ -79,7 +79,7 @@ export class MemberRules {
 
   /** Judges the rules of a source again, and returns those that may be served. */
   update(source: MergeSource, lostSubsets: readonly LostSubset[]): Collection {
-    const sent = this.#sent.get(source) ?? EMPTY;
+    const sent = this.sentBy(source);
     if (!this.#owners.isMember(source) && lostSubsets.length === 0) {
       this.#blocked.delete(source);
       return sent;
@@ -117,7 +117,7 @@ export class MemberRules {
 
   /** Returns the source's rule of that name, or else for that host, which only equals the owner's. */
   findEqual(source: MergeSource, name: string, host: string): Resource | undefined {
-    const sent = this.#sent.get(source) ?? EMPTY;
+    const sent = this.sentBy(source);
     return [sent.get(name), ...findByHost(this.kind, sent, host)]
       .find((resource) => resource && this.judge({ source, resource }).is === "equal");
   }
@@ -134,9 +134,13 @@ export class MemberRules {
     );
   }
 
+  sentBy(source: MergeSource): Collection {
+    return this.#sent.get(source) ?? EMPTY;
+  }
+
   /** Returns the source's rules for a host, whether or not they are served. */
   sentFor(source: MergeSource, host: string): Resource[] {
-    return findByHost(this.kind, this.#sent.get(source) ?? EMPTY, host);
+    return findByHost(this.kind, this.sentBy(source), host);
   }
 
   blockedOf(source: MergeSource): readonly BlockedRule[] {

@@ -42,7 +42,7 @@ export function decideWithSubstitutes<O extends Offer>(
 }
 
 /** Returns the substitute name. It is in the site's namespace, where its rules apply. */
-function substituteNameOf({ site, entry }: Pick<Offer, "site" | "entry">): string {
+export function substituteNameOf({ site, entry }: Pick<Offer, "site" | "entry">): string {
   const prefix = entry.slice(0, MAX_PREFIX_LENGTH).replaceAll(".", "-");
   return `${prefix}-shared-${contentHash([site, entry])}`;
 }

@@ -39,6 +39,7 @@ import { NamespaceLimits } from "./namespace_limits.ts";
 import { PolicyTakeovers } from "./policy_takeovers.ts";
 import { findOtherSenders, type Sender } from "./senders.ts";
 import type { SharedEntry } from "./shared_entry.ts";
+import { SubstituteRules } from "./substitute_rules.ts";
 
 export type { Hidden } from "./hidden.ts";
 
@@ -75,6 +76,7 @@ export class Union {
   readonly #hosts: HostTable;
   readonly #kinds = new Map<string, KindUnion>();
   readonly #rules: readonly MemberRules[];
+  readonly #substitutes: SubstituteRules;
   readonly #takeovers: PolicyTakeovers;
   /** The sources whose lost DestinationRules have changed since their routes were judged. */
   readonly #withNewWinners = new Set<MergeSource>();
@@ -128,6 +130,7 @@ export class Union {
     this.#rules = RULE_KINDS.map((kind) =>
       new MemberRules(kind, this.#hosts.ruleOwners, lostByKind.get(kind)!)
     );
+    this.#substitutes = new SubstituteRules(this.#kinds, served?.get("DestinationRule"));
     this.#presenceOf = presenceOf;
     this.#served = served;
     this.#collections = this.#collect();
@@ -303,6 +306,7 @@ export class Union {
       const equal = rules!.findEqual(source, resource.name, rule.host);
       return equal ? { ...hidden, drops: equal.name } : hidden;
     }
+    if (kind === "DestinationRule" && this.#substitutes.covers(claim)) return undefined;
     const cause = this.#kinds.get(kind)?.predict(claim, pending);
     if (cause?.is === "minority") return hiddenChange(claim, cause);
     if (cause === undefined) {
@@ -407,7 +411,7 @@ export class Union {
     // A member's rule is blocked while the owner's equal one is not served.
     const members = [...this.#withNewLosses].flatMap((owner) => ruleOwners.allMembersOf(owner));
     this.#withNewLosses.clear();
-    this.#serveRulesOf(new Set(members));
+    this.#serveRulesOf(new Set([...members, ...this.#substitutes.sources]));
     this.#overlaps = undefined;
   }
 
@@ -424,7 +428,11 @@ export class Union {
   #serveRules(rules: MemberRules, source: MergeSource, lostSubsets: readonly LostSubset[]): void {
     const { kind } = rules;
     const blockedBefore = rules.blockedOf(source).length;
-    this.#kinds.get(kind)!.set(source, rules.update(source, lostSubsets), this.#served?.get(kind));
+    let offered = rules.update(source, lostSubsets);
+    if (kind === "DestinationRule") {
+      offered = this.#substitutes.apply(source, rules.sentBy(source), offered);
+    }
+    this.#kinds.get(kind)!.set(source, offered, this.#served?.get(kind));
     const blockedNow = rules.blockedOf(source).length;
     if (blockedBefore + blockedNow > 0) this.#affected.add(source.name);
     if (blockedBefore !== blockedNow) this.#withNewLosses.add(source);

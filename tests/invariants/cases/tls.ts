@@ -4,7 +4,17 @@
  * @module
  */
 import type { Event } from "../events.ts";
-import { type Cases, confined, EDGE, MERGING, on, RECEIVERS, REPLICA, SEPARATE } from "./setups.ts";
+import {
+  type Cases,
+  confined,
+  EDGE,
+  MERGING,
+  on,
+  RECEIVERS,
+  REPLICA,
+  SEPARATE,
+  UNREPLICATED,
+} from "./setups.ts";
 
 const ALL = [EDGE, ...SEPARATE, ...confined(RECEIVERS)];
 const WITH_TLS: Event = { do: "edit", site: "a", hasTls: true };
@@ -48,6 +58,18 @@ export const TLS_CASES: Cases = {
     WITH_TLS,
     { do: "grant", hosts: [] },
   ]),
+  "a third site has the names of the entry and rule of a host's heir": on(
+    [...MERGING, { ...UNREPLICATED, merges: true }],
+    [
+      { do: "edit", site: "b", hosts: ["till"], hasTls: true },
+      { do: "edit", site: "c", service: 2, hosts: ["pos"], hasTls: true },
+      WITH_TLS,
+      { do: "remove", site: "c", service: 2 },
+      { do: "restart" },
+      { do: "edit", site: "a", port: 8080 },
+      { do: "remove", site: "b" },
+    ],
+  ),
   "the members of a shared host agree to its owner's new name and port": on(MERGING, [
     WITH_TLS,
     { do: "edit", site: "b" },
