@@ -55,6 +55,13 @@ export interface ServedEdition extends Edition {
   readonly machine: Machine;
   /** The process of its edge. */
   readonly process?: string | undefined;
+  /** The contents that were served before, oldest first. It has `content` if the site went back. */
+  readonly former?: readonly string[] | undefined;
+  /**
+   * Set if the receiver had no record, so that the first machine to connect was served on trust. It
+   * ends with an edit, a takeover, or the comparison with the other machine.
+   */
+  readonly isTentative?: true | undefined;
   /** The number of registries that it could not reach. */
   readonly outages?: number | undefined;
   /** The time at which the first machine last took the site back, in milliseconds since the epoch. */

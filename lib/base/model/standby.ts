@@ -1,6 +1,6 @@
 /** The standby machine of a site: what keeps it from taking over, and how commands say that. */
 import { isMapping } from "../util/is_mapping.ts";
-import { editionOf, isSameEdition } from "./edition.ts";
+import { editionOf, isSameEdition, supersedes } from "./edition.ts";
 import type { SiteReport, StandbyContact } from "./fleet.ts";
 import type { Machine, ServedEdition } from "./machines.ts";
 import type { Box, TunnelPlacement } from "./tunnel.ts";
@@ -82,9 +82,9 @@ export function obstacleOf(
   if (served === undefined) return undefined;
   const wasActive = machine === served.machine;
   // An old backup, or an example, has never had the served edition.
-  const isEdit = report.edition?.earlier?.some((content) => content === served.content);
-  const mayEdit = machine === "first" || wasActive;
-  if (!isSameEdition(edition, served) && !(isEdit && mayEdit)) return "otherFiles";
+  if (!isSameEdition(edition, served) && !supersedes({ machine, report }, served)) {
+    return "otherFiles";
+  }
   if (!wasActive && report.counts.registryOutages > (served.outages ?? 0)) return "registry";
   return report.reach === "none" ? "cutOff" : undefined;
 }

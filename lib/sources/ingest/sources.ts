@@ -5,6 +5,7 @@
  * source that is dropped from the configuration is removed, subject to the guard. Here a _site_ is
  * an HA pair, and its _members_ are its edges.
  */
+import type { ReportingMachine } from "../../base/model/edition.ts";
 import type { MemberEntry } from "../merge/exposed_members.ts";
 import type { Suggest } from "../../base/util/shell.ts";
 import type { ActionOutcome, Hold } from "../../core/publish/types.ts";
@@ -204,6 +205,10 @@ export class Sources implements PullConnector, AsyncDisposable {
 
   standBy(name: string): SourceStandby | undefined {
     return this.#sources.get(name)?.standBy();
+  }
+
+  recordStandby(name: string, standby: ReportingMachine): void {
+    this.#sources.get(name)?.recordStandby(standby);
   }
 
   refusal(info: SourceStreamInfo): string | undefined {

@@ -97,6 +97,10 @@ export class Edge {
     return this.disk.pin ?? this.disk.files;
   }
 
+  get digest(): string {
+    return sha256(`${this.disk.files} ${this.disk.saves}`);
+  }
+
   get objects(): IstioObject[] {
     const spec = {
       hosts: ["db.test"],
@@ -156,7 +160,7 @@ export class Edge {
   }
 
   report(stream: MachineStream): void {
-    const { files, saves, pin } = this.disk;
+    const { pin } = this.disk;
     const edition = this.#editionAt(stream);
     const isSent = stream.sent.includes(`"content":"${edition.content}"`);
     const isConfirmed = isSent && stream.isActive && stream.isAcknowledged() && pin === undefined;
@@ -166,7 +170,7 @@ export class Edge {
     const version = JSON.stringify(reportWith({
       version: `1.${this.release}.0`,
       edition,
-      files: { digest: sha256(`${files} ${saves}`), isConfirmed, obstacle },
+      files: { digest: this.digest, isConfirmed, obstacle },
       reach: this.hasLan ? undefined : "none",
       isActiveElsewhere: (isActive && !stream.isActive) || undefined,
       health: groupServices(new Map([["shop/db", checks]]), 9),
@@ -204,6 +208,7 @@ export class Edge {
       isAnswered,
       subscriptions: () => [{ acks: 1 }],
     };
-    return this.editions.describe({ ofWave: () => snapshot }, session, stream.sink);
+    const progress = { loaded: { digest: this.digest }, ofWave: () => snapshot };
+    return this.editions.describe(progress, session, stream.sink);
   }
 }

@@ -1,9 +1,11 @@
 /** The rule for a site's two machines, on both kinds of receiver. `MACHINE_SEEDS=1-300` runs more. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
+import { MACHINES, otherMachine } from "../../../lib/base/model/machines.ts";
 import { isReconnectRequest } from "../../../lib/core/plugin/reconnect_loop.ts";
 import { scaled } from "../../scale.ts";
+import type { Edge } from "./machine.ts";
 import { runSeed } from "./random_life.ts";
-import { SINKS, Site } from "./site.ts";
+import { type Backup, SINKS, Site } from "./site.ts";
 
 function scenario(title: string, run: (site: Site) => Promise<void>): void {
   Deno.test(`machines: ${title}`, async () => {
@@ -133,6 +135,127 @@ scenario(
     assertServed(site, undefined, 10);
   },
 );
+
+scenario("two new images with equal files are served, and one alone is not", async (site) => {
+  const { first, second } = site;
+  await site.reimage(second, 2);
+  await site.pass(10_000);
+  first.stop();
+  await site.pass(10_000);
+  assertServed(site, undefined, 1);
+  await site.reimage(first, 2);
+  await site.pass(5000);
+  assertServed(site, "first", 2);
+});
+
+/** Restores both receivers, and lets `early` connect long before the other machine. */
+async function restoreBoth(site: Site, early: Edge, backups: Backup[] = []): Promise<void> {
+  for (const edge of site.edges) edge.stop();
+  for (const [at, sink] of SINKS.entries()) await site.restore(sink, backups[at]);
+  await early.start();
+  await site.pass(20_000);
+}
+
+/** Each is the files of the first and second machine, with the one that wins. Both have had 1. */
+const AFTER_A_LOSS = [[2, 1, "first"], [1, 2, "second"], [2, 3, "first"]] as const;
+
+for (const [ofFirst, ofSecond, winner] of AFTER_A_LOSS) {
+  for (const early of MACHINES) {
+    const title = `without a record, the ${winner} of the files ${ofFirst} and ${ofSecond} wins, ` +
+      `if the ${early} machine connects first`;
+    scenario(title, async (site) => {
+      site.ask(site.first, { files: ofFirst });
+      site.ask(site.second, { files: ofSecond });
+      await site.pass(5000);
+      await restoreBoth(site, site[early]);
+      await site[otherMachine(early)].start();
+      await site.pass(25_000);
+      const { pushed } = site[winner];
+      assertServed(site, winner, pushed);
+
+      // Once the receiver has seen both, an edit of the standby alone is not served.
+      for (const files of winner === "first" ? [pushed, 9] : []) {
+        site.ask(site.second, { files });
+        await site.pass(3000);
+      }
+      assertServed(site, winner, pushed);
+    });
+  }
+}
+
+scenario(
+  "an edit after the loss of the record outlasts the first machine's return",
+  async (site) => {
+    site.ask(site.first, { files: 2 });
+    await site.pass(3000);
+    await restoreBoth(site, site.second);
+    site.ask(site.second, { files: 3 });
+    await site.pass(3000);
+    await site.first.start();
+    await site.pass(20_000);
+    assertServed(site, "second", 3);
+  },
+);
+
+scenario("a receiver's old backup does not lock the first machine's edit out", async (site) => {
+  const backups = [await site.backUp("single"), await site.backUp("replica")];
+  await site.pass(10_000);
+  site.ask(site.first, { files: 2 });
+  await site.pass(3000);
+  await restoreBoth(site, site.second, backups);
+  await site.first.start();
+  await site.pass(20_000);
+  assertServed(site, "first", 2);
+});
+
+scenario("an edit that was refused does not undo a later return to its origin", async (site) => {
+  const { first, second } = site;
+  first.stop();
+  await site.pass(3000);
+  site.ask(second, { files: 2 });
+  site.ask(first, { files: 3 });
+  await site.pass(3000);
+  await first.start();
+  await site.pass(5000);
+  site.ask(second, { pin: 1 });
+  await site.pass(20_000);
+  assertServed(site, "second", 1);
+});
+
+for (const [edit, files] of [["an edit", 3], ["a comment", 1]] as const) {
+  scenario(`${edit} on a stopped standby counts, unless a machine is served`, async (site) => {
+    const { first, second } = site;
+    const saveWhileStopped = async (files: number): Promise<void> => {
+      second.stop();
+      site.ask(second, { files });
+      await second.start();
+      await site.pass(10_000);
+    };
+    site.ask(first, { files: 2 });
+    await saveWhileStopped(1);
+    first.stop();
+    await site.pass(10_000);
+    await second.start();
+    await site.pass(10_000);
+    assertServed(site, undefined, 2);
+    await saveWhileStopped(files);
+    assertServed(site, "second", files);
+  });
+}
+
+scenario("a late copy on a stopped standby does not undo a later edit", async (site) => {
+  const { first, second } = site;
+  second.stop();
+  site.ask(second, { files: 2 });
+  for (const files of [2, 3]) {
+    site.ask(first, { files });
+    await site.pass(3000);
+  }
+  first.stop();
+  await second.start();
+  await site.pass(20_000);
+  assertServed(site, undefined, 3);
+});
 
 for (const [lost, kept] of [SINKS, SINKS.toReversed()]) {
   scenario(

@@ -217,6 +217,7 @@ function rejectSelf(connector: SourceConnector, instance: string): SourceConnect
     connect: (source) => source.instance === instance ? { refused } : connector.connect(source),
     refusal: (source) => source.instance === instance ? refused : connector.refusal?.(source),
     standBy: (name) => connector.standBy?.(name),
+    recordStandby: (name, standby) => connector.recordStandby?.(name, standby),
   };
 }
 

@@ -10,7 +10,7 @@ import type { Delivery, Standby, StreamRefusal } from "../backend.ts";
 import { StandbyStream, type StandbyStreamOptions } from "./standby_stream.ts";
 
 export interface StandbysOptions extends Pick<StandbyStreamOptions, "nodeId" | "sender" | "clock"> {
-  readonly connector: Pick<SourceConnector, "standBy">;
+  readonly connector: Pick<SourceConnector, "standBy" | "recordStandby">;
   /** Returns the state of a source at this process, as one of its streams sees it. */
   readonly siteOf: (stream: PushStream, source: string) => SiteState;
   /** Called when a stream has reported its configuration, and still stands by. */
@@ -117,8 +117,9 @@ export class Standbys {
   }
 
   #takesOver({ standby: { stream, source, report }, candidacy }: Waiting): boolean {
-    const { siteOf } = this.#options;
+    const { connector, siteOf } = this.#options;
     const machine = machineOf(stream.peer.identity);
+    connector.recordStandby?.(source, { machine, report });
     const other = this.find(source, otherMachine(machine))?.report;
     return candidacy.review(report, siteOf(stream, source), other) !== undefined;
   }

@@ -17,9 +17,13 @@ function newEditions(store = { items: undefined }): Editions {
   return new Editions({ load: () => store.items, save: (items) => store.items = items });
 }
 
+function progressOf(snapshot, digest = "a") {
+  return { loaded: { digest }, ofWave: () => snapshot };
+}
+
 function contentOf(file: object): string | undefined {
   const snapshot = snapshotOf(file);
-  return newEditions().describe({ ofWave: () => snapshot }, STANDING_BY, "hq").content;
+  return newEditions().describe(progressOf(snapshot), STANDING_BY, "hq").content;
 }
 
 Deno.test("editions: the content covers what the mesh gets, and not how a machine runs", () => {
@@ -41,13 +45,41 @@ Deno.test("editions: the content covers what the mesh gets, and not how a machin
 Deno.test("editions: an edit names its origin across a restart, until the receiver has judged it", async () => {
   const [before, after] = [snapshotOf({}), snapshotOf({ services: [] })];
   const store = { items: undefined };
-  const { content } = newEditions(store).describe({ ofWave: () => before }, STANDING_BY, "hq");
+  const { content } = newEditions(store).describe(progressOf(before), STANDING_BY, "hq");
   const editions = newEditions(store);
   await editions.restore();
-  const edited = () => editions.describe({ ofWave: () => after }, STANDING_BY, "hq");
+  const edited = () => editions.describe(progressOf(after), STANDING_BY, "hq");
   assertEquals(edited().earlier, [content]);
   editions.judged("hq", { content: edited().content, obstacle: "cutOff" });
   assertEquals(edited().earlier, [content]);
   editions.judged("hq", { content: edited().content, obstacle: "otherFiles" });
   assertEquals(edited().earlier, undefined);
+});
+
+Deno.test("editions: a start names what has changed since the store was written", async () => {
+  const [before, after] = [snapshotOf({}), snapshotOf({ services: [] })];
+  const written = { items: undefined };
+  const { content } = newEditions(written).describe(progressOf(before), STANDING_BY, "hq");
+  const start = async (stored, ...progress) => {
+    const editions = newEditions({ items: [stored] });
+    await editions.restore();
+    return { editions, now: () => editions.describe(progressOf(...progress), STANDING_BY, "hq") };
+  };
+  const editOf = async (...how) => (await start(...how)).now().editedWhileStopped;
+  const [stored] = written.items;
+  assertEquals(await editOf(stored, before), undefined);
+  assertEquals(await editOf(stored, before, "b"), "text");
+  assertEquals(await editOf(stored, after, "b"), "content");
+  assertEquals(await editOf(stored, after), "content", "a variable");
+  assertEquals(await editOf({ ...stored, release: "0.0.1" }, after), undefined, "an upgrade");
+
+  const { editions, now } = await start(stored, after, "b");
+  editions.judged("hq", { content: now().content, obstacle: "otherFiles", isVacant: true });
+  assertEquals(now().editedWhileStopped, "content");
+  editions.judged("hq", { content: now().content, obstacle: "otherFiles", isVacant: false });
+  assertEquals([now().editedWhileStopped, now().ancestors], [undefined, [content]]);
+
+  const ofOldRelease = await start({ sink: "hq", contents: ["0", content] }, after, "b");
+  const { content: _, ...history } = ofOldRelease.now();
+  assertEquals(history, { earlier: ["0", content], ancestors: ["0", content] });
 });
