@@ -194,6 +194,16 @@ Deno.test("status page in Chromium", SANITIZERS, async (t) => {
     assertEquals(new URL(phone.url()).search, "?q=shop-321&state=disconnected");
   });
 
+  await t.step("the focus stays with its site when the fleet reorders", async () => {
+    let fleet = thousandSites(contact("moved-a"), contact("moved-b"));
+    await using server = await serveFleet(() => fleet);
+    await using own = await open(browser, `http://${server.address}/ui/fleet?q=moved-`, faults);
+    await own.getByRole("link", { name: "moved-a" }).focus();
+    fleet = thousandSites(contact("moved-a"), contact("moved-b", { isConnected: false }));
+    await own.locator("tbody tr:first-child", { hasText: "moved-b" }).waitFor();
+    assertEquals(await own.evaluate("document.activeElement.textContent"), "moved-a");
+  });
+
   await t.step("a site's markup stays text, and its long words fit a phone", async () => {
     const fleet = thousandSites(HOSTILE);
     await using server = await serveFleet(() => fleet);

@@ -6,6 +6,7 @@ import type { Snapshot } from "../../core/snapshot/snapshot.ts";
 import type { Fleet } from "../../base/model/fleet.ts";
 import type { Consumer } from "../../core/plugin/consumer.ts";
 import { HealthSurvey, type NamedHealth } from "./health_survey.ts";
+import type { ServiceVerdicts } from "./service_states.ts";
 import type { AdminSources } from "./sources.ts";
 import type { Status } from "./status.ts";
 
@@ -19,6 +20,8 @@ export interface PageInput {
   readonly incomplete?: string | undefined;
   /** The failing services, and then the degraded ones. */
   readonly ailing: readonly NamedHealth[];
+  /** Absent while nothing is published. */
+  readonly verdicts?: ServiceVerdicts;
   /** Undefined unless this is a receiver. */
   readonly fleet: Fleet | undefined;
   readonly consumers: readonly Consumer[];

@@ -1,5 +1,4 @@
-/** Finds the refused services: at a receiver from the fleet, and at a site from its sinks' blocks. */
-import { BLOCK_CODES } from "../../base/model/blocks.ts";
+/** Finds the services that a receiver refuses, from its fleet. */
 import {
   type Fleet,
   type FleetSite,
@@ -8,10 +7,8 @@ import {
 } from "../../base/model/fleet.ts";
 import { entriesOf } from "../../core/rollout/overlay.ts";
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
-import { servicesOf } from "../../core/snapshot/services.ts";
 import { type Snapshot, sourceOf } from "../../core/snapshot/snapshot.ts";
 import { refusedServices, withAwaitedCause } from "../../sites/fleet/blocked.ts";
-import type { PageInput } from "./page_input.ts";
 
 export interface RefusedService {
   readonly name: string;
@@ -42,12 +39,4 @@ export function refusalsOf(
     }
   }
   return [...found.keys()].sort().map((key) => found.get(key)!);
-}
-
-/** Returns the services of this instance of which a destination refuses an object. */
-export function refusedAtSinks({ snapshot, sources }: PageInput): string[] {
-  const services = snapshot && servicesOf(entriesOf(snapshot));
-  const refused = (sources.blocked?.() ?? []).filter(({ destination }) => destination !== undefined)
-    .flatMap(({ blocks }) => blocks.listed).filter(({ code }) => BLOCK_CODES[code].isRefusal);
-  return [...new Set(refused.flatMap((block) => services?.nameOf(block) ?? []))];
 }

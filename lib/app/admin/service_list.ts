@@ -2,9 +2,9 @@
  * Lists the services for the status, each with its health and its delivery. Only the listed ones
  * are decoded, so the cost follows the number of problems rather than that of services.
  */
-import { awaitsIstiod, type Block, isFault } from "../../base/model/blocks.ts";
+import { awaitsIstiod, isFault } from "../../base/model/blocks.ts";
 import { ISTIOD } from "../../base/model/alerts.ts";
-import { machinesName, serviceOf } from "../../base/model/cluster_move.ts";
+import { machinesName } from "../../base/model/cluster_move.ts";
 import { GENERATED_KINDS } from "../../base/model/generated_names.ts";
 import type { Resource } from "../../base/model/resource.ts";
 import { cachedByIdentity } from "../../base/util/cached_by_identity.ts";
@@ -15,8 +15,7 @@ import { servicesOf } from "../../core/snapshot/services.ts";
 import { type Snapshot, sourceOf } from "../../core/snapshot/snapshot.ts";
 import { ownerOfSite } from "../../base/model/fleet.ts";
 import { hasDrain } from "./drained.ts";
-import { HealthSurvey, type NamedHealth } from "./health_survey.ts";
-import { isShownFinding } from "./shown_findings.ts";
+import { HealthSurvey } from "./health_survey.ts";
 import { specOf } from "./service_spec.ts";
 import {
   DELIVERY_STATES,
@@ -28,8 +27,9 @@ import type { Service } from "./changed_services.ts";
 import { isReplacementRoute } from "../../core/safety/switch_weights.ts";
 import { hasAcceptedAll, type Holder, holdersOf, type Holding, holdingOf } from "./holders.ts";
 import type { PageInput } from "./page_input.ts";
-import { refusalsOf, type RefusedService } from "./refused_services.ts";
-import { servicesWithoutSink } from "./unsent_services.ts";
+import type { RefusedService } from "./refused_services.ts";
+import type { ServiceBlock, ServiceVerdicts } from "./service_states.ts";
+import { isOwnEntry } from "./service_verdicts.ts";
 
 const MAX_LISTED = 30;
 
@@ -40,46 +40,26 @@ interface Delivery extends Omit<ListedService["delivery"], "state"> {
   readonly state: DeliveryState;
 }
 
-/** The most serious block of a service's objects. */
-interface ServiceBlock {
-  readonly block: Block;
-  readonly destination?: string | undefined;
-  readonly source?: string | undefined;
-}
-
 export function* listServices(
   snapshot: Snapshot,
   input: PageInput,
-  ailing: readonly NamedHealth[],
+  { troubled, blocks, refusals: refused, withoutSink }: ServiceVerdicts,
   isIstiodMissing: boolean,
 ): Generator<void, ServiceList> {
   const { entries, moving } = servicesOf(entriesOf(snapshot));
-  const blocks = yield* blocksByService(snapshot, input);
-  // Only the fleet knows what other replicas refuse.
-  const elsewhere = input.status.replica ? refusalsOf(input.fleet, snapshot) : [];
+  // A block says more, but only the fleet knows what other replicas refuse.
   const refusals = new Map(
-    elsewhere.filter(({ name }) => !blocks.has(name)).map((one) => [one.name, one]),
+    refused.filter(({ name }) => !blocks.has(name)).map((one) => [one.name, one]),
   );
-  const faulty = [...blocks].filter(([, { block }]) => needsAttention(block)).map(([name]) => name)
-    .concat([...refusals.keys()]);
-  const warned = input.status.findings.filter(isShownFinding).flatMap((one) => one.subject ?? []);
-  const failing = ailing.filter(({ state }) => state === "failing").map(({ name }) => name);
-  const withoutSink = new Set(yield* servicesWithoutSink(snapshot, input));
-  const attention = new Set([
-    ...failing,
-    ...faulty.sort(),
-    ...ailing.map(({ name }) => name),
-    ...warned.filter((name) => entries.get(name) !== undefined).sort(),
-    ...withoutSink,
-  ]);
-  const count = entries.size + faulty.filter((name) => entries.get(name) === undefined).length;
+  const attention = new Set(troubled.map(({ name }) => name));
+  const count = entries.size + [...attention].filter((name) => !entries.get(name)).length;
   const others = count <= MAX_LISTED
     ? Array.from(entries, ({ name }) => name).sort()
     : [...blocks.keys(), ...moving, ...yield* withDrainIn(snapshot)];
   const names = new Set([...attention, ...others]).values().take(MAX_LISTED);
 
   const survey = new HealthSurvey(snapshot, input);
-  const unnamed = survey.countUnnamed(ailing);
+  const unnamed = survey.countUnnamed(input.ailing);
   const deliveryOf = yield* deliveries(input, isIstiodMissing);
   const sites = new Map(input.fleet?.sites.map((site) => [ownerOfSite(site), site.name]));
   const listed: ListedService[] = [];
@@ -118,44 +98,6 @@ export function* listServices(
 
 function deliveryOfRefused({ isServed }: RefusedService): Delivery {
   return { state: isServed ? "outdated" : "blocked" };
-}
-
-function needsAttention(block: Block): boolean {
-  return isFault(block) || awaitsIstiod(block);
-}
-
-function* blocksByService(
-  snapshot: Snapshot,
-  { sources }: PageInput,
-): Generator<void, Map<string, ServiceBlock>> {
-  const services = servicesOf(entriesOf(snapshot));
-  const found = new Map<string, ServiceBlock>();
-  for (const { blocks, ...place } of sources.blocked?.() ?? []) {
-    for (const block of blocks.listed) {
-      // The service of that name is still the old site's, and is delivered.
-      if (place.source !== undefined && block.code === "moving") continue;
-      const isRefusedHere = place.source !== undefined && block.kind === SERVICE_ENTRY;
-      const name = isRefusedHere ? serviceOf(block.name) : services.nameOf(block);
-      yield;
-      if (name === undefined) continue;
-      const known = found.get(name);
-      if (known === undefined || rankOf(block) < rankOf(known.block)) {
-        found.set(name, { block, ...place });
-      }
-    }
-  }
-  return found;
-}
-
-/** A stage hides no fault, and a blocked entry says more than a blocked rule. */
-function rankOf(block: Block): number {
-  if (!isFault(block)) return awaitsIstiod(block) ? 2 : 3;
-  return isOwnEntry(block) ? 0 : 1;
-}
-
-/** A service is served without its rules, and without the entry that `toCluster` derives. */
-function isOwnEntry({ kind, name }: Block): boolean {
-  return kind === SERVICE_ENTRY && serviceOf(name) === name;
 }
 
 function deliveryWith({ block, destination }: ServiceBlock, entry: Resource | undefined): Delivery {

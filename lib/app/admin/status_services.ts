@@ -3,6 +3,7 @@ import type { Slices } from "../../base/util/slices.ts";
 import { HealthSurvey, summarizeHealth } from "./health_survey.ts";
 import { inputOf, type PageInput } from "./page_input.ts";
 import { listServices } from "./service_list.ts";
+import { judgeServices } from "./service_verdicts.ts";
 import type { AdminSources } from "./sources.ts";
 
 export async function inputWithServices(
@@ -16,6 +17,11 @@ export async function inputWithServices(
   const unnamed = new HealthSurvey(snapshot, input).countUnnamed(ailing);
   const serviceHealth = summarizeHealth(ailing, unnamed);
   const isIstiodMissing = sources.isIstiodMissing?.() ?? false;
-  const services = await sliced(listServices(snapshot, input, ailing, isIstiodMissing));
-  return { ...input, status: { ...status, ...(serviceHealth && { serviceHealth }), services } };
+  const verdicts = await sliced(judgeServices(snapshot, input));
+  const services = await sliced(listServices(snapshot, input, verdicts, isIstiodMissing));
+  return {
+    ...input,
+    verdicts,
+    status: { ...status, ...(serviceHealth && { serviceHealth }), services },
+  };
 }

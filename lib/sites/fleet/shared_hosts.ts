@@ -35,17 +35,19 @@ export class SharedHostIndex {
   readonly summary: HostList<HostSummary> | undefined;
   /** By source, in the order of the entries' names. */
   readonly #parts = new Map<string, HostPart[]>();
+  readonly #ownNames = new Map<string, Record<string, string>>();
 
   /** `nameOf` returns the name under which the fleet shows a source. */
   constructor(shared: readonly SharedHost[], nameOf: (source: string) => string) {
     const summaries: HostSummary[] = [];
-    for (const { entry, hosts, owner, sites } of shared.toSorted(byEntry)) {
+    for (const { entry, hosts, owner, sites, ownNames = [] } of shared.toSorted(byEntry)) {
       const described: HostEntry = {
         entry,
         hosts: hosts.slice(0, MAX_NAMES),
         hostCount: hosts.length,
         ...(owner !== "" && { owner: nameOf(owner) }),
       };
+      for (const [source, name] of ownNames) this.#ownNames.getOrInsert(source, {})[entry] = name;
       summaries.push({ ...described, ...countRoles(sites, nameOf) });
       for (const [source, role] of sites) {
         const parts = this.#parts.get(source) ?? [];
@@ -59,6 +61,10 @@ export class SharedHostIndex {
   /** Returns undefined if the site shares no host. */
   partsOf(contact: SiteContact): HostList<HostPart> | undefined {
     return listOf(this.#allPartsOf(contact), ({ state }) => state === "withdrawn");
+  }
+
+  ownNamesOf(contact: SiteContact): Record<string, string> | undefined {
+    return this.#ownNames.get(ownerOfSite(contact));
   }
 
   /** Returns one warning for each reason for which the site is withdrawn. */

@@ -11,6 +11,7 @@ export function sharedHostOf(
   { entry, definition, owner, members }: HostState,
   withEndpoints: ReadonlySetLike<SiteName>,
   withdrawn: ReadonlyMap<SiteName, WithdrawalReason>,
+  sent: Iterable<readonly [site: SiteName, entry: string]>,
 ): SharedHost {
   const roleOf = (site: SiteName): HostRole => {
     const reason = withdrawn.get(site);
@@ -18,5 +19,6 @@ export function sharedHostOf(
     return { state: withEndpoints.has(site) ? "serving" : "empty" };
   };
   const sites = new Map([owner, ...members].map((site) => [site, roleOf(site)]));
-  return { entry, hosts: definition.hosts, owner, sites };
+  const ownNames = new Map([...sent].filter(([, name]) => name !== entry));
+  return { entry, hosts: definition.hosts, owner, sites, ...(ownNames.size > 0 && { ownNames }) };
 }

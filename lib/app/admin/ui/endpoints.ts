@@ -132,9 +132,10 @@ function stateOf(checks: readonly EndpointHealth[] = []): ShownEndpoint["state"]
 /** Returns the endpoints that a site names in its report, and does not send. */
 function unsentBy(
   site: FleetSite,
-  name: string,
+  entry: string,
   served: readonly ShownEndpoint[],
 ): ShownEndpoint[] {
+  const name = site.ownNames?.[entry] ?? entry;
   const reported = site.report?.keys;
   const { drain = {}, endpoints = {} }: Description = reportedKeysOf(reported, name) ?? {};
   const states = new Map<string, ShownEndpoint["state"]>([

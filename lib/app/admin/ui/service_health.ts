@@ -2,17 +2,14 @@
 import {
   healthLabel,
   type HealthState,
-  reportedOf,
   type ServiceHealth,
 } from "../../../sites/fleet/service_health.ts";
 import {
   describeServiceCounts,
   hasUnnamedAiling,
-  stateOfBackends,
   tallyServices,
 } from "../../../sites/fleet/reported_services.ts";
 import { describeShares, type Shares } from "../../../sites/fleet/shares.ts";
-import type { NamedHealth } from "../health_survey.ts";
 import {
   badge,
   count,
@@ -26,7 +23,7 @@ import {
   type Tone,
 } from "./markup.ts";
 import type { PageInput } from "../page_input.ts";
-import { refusalsOf, refusedAtSinks, type RefusedService } from "../refused_services.ts";
+import type { TroubledService, TroubleState } from "../service_states.ts";
 import { originOf, serviceLink } from "./service_summary.ts";
 import { originLinks, siteLink } from "./site_summary.ts";
 
@@ -41,6 +38,15 @@ const TONES: Readonly<Record<HealthState, Tone>> = {
   healthy: "good",
 };
 
+const TROUBLES: Readonly<Record<TroubleState, { tone: Tone; words: string }>> = {
+  failing: { tone: "bad", words: "failing" },
+  refused: { tone: "bad", words: "refused" },
+  delayed: { tone: "warn", words: "not delivered" },
+  degraded: { tone: "warn", words: "degraded" },
+  warned: { tone: "warn", words: "with a finding" },
+  filtered: { tone: "warn", words: "without a sink" },
+};
+
 export function healthCell({ state, reason }: ServiceHealth): MarkupContent {
   const label = healthLabel(state).replace(/^./, (first) => first.toUpperCase());
   return [badge({ tone: TONES[state], label }), detail(reason)];
@@ -52,25 +58,10 @@ export function sharesDetail(shares: Shares | undefined): MarkupContent {
   return detail(shares.machinesStandIn ? html`<b class="verb warn">${text}</b>` : text);
 }
 
-/** Counts the services as the fleet does: each once, and a failing one also if it is refused. */
-export function healthCounts(
-  ailing: readonly NamedHealth[],
-  refusals: readonly RefusedService[],
-  atSinks: readonly string[],
-): MarkupContent {
-  const states = new Map<string, string>(ailing.map(({ name, state }) => [name, state]));
-  for (const name of atSinks) if (states.get(name) !== "failing") states.set(name, "refused");
-  for (const { name, site, isServed } of refusals) {
-    // Another site may serve a service of that name.
-    const key = isServed ? name : `${name} ${site.source}`;
-    const isFailing = states.get(key) === "failing" ||
-      stateOfBackends(reportedOf(name, site) ?? {}) === "failing";
-    states.set(key, isFailing ? "failing" : "refused");
-  }
-  const byState = Map.groupBy(states.values(), (state) => state);
-  return ["failing", "refused", "degraded"].filter((state) => byState.has(state)).map((state) => {
-    const label = `${byState.get(state)!.length.toLocaleString("en-US")} ${state}`;
-    return [" ", badge({ tone: state === "degraded" ? "warn" : "bad", label })];
+export function healthCounts(troubled: readonly TroubledService[]): MarkupContent {
+  return Array.from(Map.groupBy(troubled, ({ state }) => state), ([state, { length }]) => {
+    const { tone, words } = TROUBLES[state];
+    return [" ", badge({ tone, label: `${length.toLocaleString("en-US")} ${words}` })];
   });
 }
 
@@ -91,15 +82,13 @@ export function unnamedNote({ fleet }: PageInput): MarkupContent {
 }
 
 export function servicesOverview(input: PageInput): MarkupContent {
-  const { snapshot, ailing, fleet } = input;
-  if (snapshot === undefined) return false;
-  const refusals = refusalsOf(fleet, snapshot);
-  const atSinks = refusedAtSinks(input);
+  const { snapshot, ailing, verdicts } = input;
+  if (snapshot === undefined || verdicts === undefined) return false;
+  const { troubled } = verdicts;
   const total = input.status.services?.count ?? 0;
   if (total === 0) return false;
   const all = count(total, "service");
-  const troubled = ailing.length + refusals.length + atSinks.length;
-  if (troubled === 0) {
+  if (troubled.length === 0) {
     return section("Services", note(`No failure is known among ${all}.`), movesNote(input));
   }
   const originLink = originLinks(input);
@@ -110,11 +99,11 @@ export function servicesOverview(input: PageInput): MarkupContent {
   ]);
   return section(
     "Services",
-    html`<p class="tally">${healthCounts(ailing, refusals, atSinks)} of ${all}</p>`,
+    html`<p class="tally">${healthCounts(troubled)} of ${all}</p>`,
     rows.length > 0 &&
       table("Failing and degraded services", ["Service", "Health", "Origin"], rows),
     movesNote(input),
-    troubled > rows.length && note(link("services", "All services")),
+    troubled.length > rows.length && note(link("services", "All services")),
   );
 }
 

@@ -32,7 +32,7 @@ import {
 import { servicesOf } from "../../../core/snapshot/services.ts";
 import type { PageInput } from "../page_input.ts";
 import { portsOf, specOf } from "../service_spec.ts";
-import { refusalsOf, refusedAtSinks, type RefusedService } from "../refused_services.ts";
+import type { RefusedService } from "../refused_services.ts";
 import { refusalRow, refusedEdit } from "./refused_services.ts";
 import { originOf, searchText, serviceLink } from "./service_summary.ts";
 import { originLinks } from "./site_summary.ts";
@@ -42,30 +42,19 @@ const COLUMNS = ["Service", "Health", "Ports", "Endpoints", "Origin", "Who has i
 
 export async function servicesPage(input: PageInput): Promise<Page> {
   const { snapshot, query, sliced } = input;
-  const refusals = refusalsOf(input.fleet, snapshot);
+  const { troubled = [], refusals = [] } = input.verdicts ?? {};
   const edits = new Map(refusals.filter(({ isServed }) => isServed).map((one) => [one.name, one]));
   const matching = snapshot === undefined
     ? new Map<string, Resource>()
     : await sliced(search(snapshot, edits, input));
-  const ailing = input.ailing.filter(({ name }) => matching.has(name));
   const matches = searchFor(query);
-  const refused = refusals.filter(({ name, site, isServed, problem }) =>
-    isServed
-      ? matching.has(name)
-      : matches(() => `${name} ${ownerOfSite(site)} ${site.name} refused ${problem?.message ?? ""}`)
+  const textOf = ({ name, site, problem }: RefusedService): string =>
+    `${name} ${ownerOfSite(site)} ${site.name} refused ${problem?.message ?? ""}`;
+  const shown = troubled.filter(({ name, unserved }) =>
+    unserved ? matches(() => textOf(unserved)) : matching.has(name)
   );
-  const unserved = refused.filter(({ isServed }) => !isServed);
-  const entriesFor = (named: Iterable<{ readonly name: string }>): Resource[] =>
-    [...named].flatMap(({ name }) => matching.get(name) ?? []);
-  const found = [
-    ...new Set([
-      ...entriesFor(ailing.filter(({ state }) => state === "failing")),
-      ...unserved,
-      ...entriesFor(edits.values()),
-      ...entriesFor(ailing),
-      ...matching.values(),
-    ]),
-  ];
+  const first = shown.map(({ name, unserved }) => unserved ?? matching.get(name)!);
+  const found = [...new Set([...first, ...matching.values()])];
   const { items, pager } = paged(found, "services", query);
   const list = snapshot === undefined || items.length === 0
     ? note(query["q"] ? "No service matches." : "There are no services here.")
@@ -73,8 +62,7 @@ export async function servicesPage(input: PageInput): Promise<Page> {
   const total = query["q"]
     ? `${count(found.length, "service")} found`
     : count(input.status.services?.count ?? 0, "service");
-  const atSinks = refusedAtSinks(input).filter((name) => matching.has(name));
-  const tally = healthCounts(ailing, refused, atSinks);
+  const tally = healthCounts(shown);
   const form = searchForm("services", "Name, address, label, state or origin", query);
   return {
     title: "Services",
@@ -107,10 +95,13 @@ function* search(
   const textOf = (entry: Resource): string => {
     const origin = originOf(snapshot, entry.name);
     const health = survey ? survey.of(entry) : ailing.get(entry.name);
+    const listed = endpoints.briefly(entry);
     return [
       searchText(entry),
       encryptionOf(entry, snapshot),
-      ...endpoints.briefly(entry).map((one) => endpointText(one, true)),
+      ...listed.map((one) => endpointText(one, true)),
+      // A site's page links to its services by this name, and it may only be a member.
+      ...new Set(listed.map(({ site }) => site && ownerOfSite(site))),
       origin,
       sites.get(origin),
       health && `${healthLabel(health.state)} ${health.reason ?? ""}`,

@@ -1,6 +1,7 @@
 /** Lists the shared hosts of a cluster, for a replica and for `pinnace fleet`. Does no I/O. */
 import type { SharedHost } from "../../../base/model/fleet.ts";
 import { sharedHostOf } from "../../../sources/receiver/shared_host.ts";
+import { parentOf } from "../../sink/live/objects.ts";
 import type { SharedEntry } from "./withdrawal.ts";
 
 /** Returns the hosts with a site that `hasLease` here, as a cluster may have several receivers. */
@@ -9,6 +10,10 @@ export function listSharedHosts(
   hasLease: (site: string) => boolean,
 ): SharedHost[] {
   return entries
-    .map(({ offers, bySite, withdrawn }) => sharedHostOf(offers.state, bySite, withdrawn))
+    .map(({ offers: { state }, bySite, withdrawn }) => {
+      const sent = bySite.entries()
+        .map(([site, [first]]) => [site, parentOf(first!) ?? state.entry] as const);
+      return sharedHostOf(state, bySite, withdrawn, sent);
+    })
     .filter(({ sites }) => sites.keys().some(hasLease));
 }
