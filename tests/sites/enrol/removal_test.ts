@@ -30,6 +30,7 @@ fullTest("removal: the waits fail while the receiver cannot reach its cluster", 
   await receiver.expect("it listens", () => /accepting connections from/.test(receiver.stderr));
   await succeeds(...bench.joinArguments(await bench.invite("fra"), "fra"));
   await bench.addService("fra", { name: "pos" });
+  await Deno.mkdir(root.at("sites/fra"), { recursive: true });
   await using edge = new InProcess(bench.config("fra"));
 
   const once = ["--wait", "--timeout", "0s"];
@@ -37,6 +38,14 @@ fullTest("removal: the waits fail while the receiver cannot reach its cluster", 
     await fails(/cannot\s+reach\s+its\s+cluster/, "status", ...once, ...bench.config("fra"));
     return true;
   });
+  await bench.addService("fra", { name: "till" });
+  await root.write("sites/fra/pinnace.yaml", await bench.read("fra/pinnace.yaml"));
+  await edge.expect("a further edit arrives, and is not confirmed either", async () => {
+    assertMatch(await succeeds("status", ...config), /^shop\/till /m);
+    await fails(/has not confirmed/, "fleet", "--files", root.at("sites"), ...once, ...config);
+    return true;
+  });
+
   const revoke = ["revoke", "fra", "--remove", "--wait", ...config];
   await succeeds("revoke", "fra", "--wait", ...config);
   await fails(/MAY STILL (GET TRAFFIC|BE CONNECTED)/, ...revoke, "--timeout", "3s");
