@@ -6,7 +6,7 @@ import type { Position } from "../../../base/model/finding.ts";
 import type { FleetSite } from "../../../base/model/fleet.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../../base/model/kind.ts";
 import type { SourcePreview } from "../../../base/model/preview.ts";
-import { plural } from "../../../base/util/text.ts";
+import { listFirst, plural } from "../../../base/util/text.ts";
 import { Secrets } from "../../../core/config/secrets.ts";
 import { Collection } from "../../../core/snapshot/collection.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
@@ -86,6 +86,9 @@ export interface FileFacts {
 
 const NO_BYTES = new Uint8Array();
 
+/** The waiting services that a note names. */
+const MAX_MOVES = 5;
+
 export function previewReport(sites: readonly PreviewedSite[], isStrict: boolean): PreviewReport {
   const rank = ({ result }: PreviewedSite): number => site.shape.result.options.indexOf(result);
   return {
@@ -138,8 +141,7 @@ export function siteReport(
     });
   }
   problems.push(...files.ineffective, ...earlyRemovals);
-  const moves = blocked.filter(({ code, waitsFor }) => code === "moving" && waitsFor === undefined)
-    .map(({ name, reason }) => `${name} would wait: ${reason}`);
+  const moves = describeMoves(blocked);
   const secrets = new Secrets();
   const { collections } = diffObjects(before.map(comparedOf), after.map(comparedOf), secrets);
   const services = objectsByService(collections, nameOf);
@@ -157,7 +159,7 @@ export function siteReport(
   return {
     name,
     result,
-    ...(moves.length > 0 && { note: [...new Set(moves)].join("; ") }),
+    ...(moves.length > 0 && { note: moves.join("; ") }),
     problems,
     warnings: [...warnings],
     changes,
@@ -166,6 +168,14 @@ export function siteReport(
     // No edit could end the other unknowns, such as the admission policies under a read-only role.
     passesStrict: problems.length + warnings.length + unknownInput.length === 0,
   };
+}
+
+function describeMoves(blocked: readonly BlockedObject[]): string[] {
+  const entries = blocked.filter(({ code, waitsFor }) => code === "moving" && !waitsFor);
+  return Array.from(Map.groupBy(entries, ({ reason }) => reason), ([reason, alike]) => {
+    const names = [...new Set(alike.map(({ name }) => name))].sort();
+    return `${listFirst(names, MAX_MOVES)} would wait: ${reason}`;
+  });
 }
 
 /** An object that waits for a listed one has that one's remedy. Any other keeps its own. */
