@@ -226,7 +226,7 @@ const ON_SINGLE: Cases = {
     await using site = await Site.start(receiver, "nat");
     const port = freePort();
     const tunnel = `  tunnel: { address: 127.0.0.2, ports: ${port}-${port} }\n`;
-    await bench.edit(RECEIVER, "receive:\n", `$&${tunnel}`);
+    await bench.edit(RECEIVER, /^ {2}tunnel: .*\n/m, tunnel);
     await receiver.replace();
     await bench.edit(site.file, "- name: receiver\n", "$&    tunnel: true\n");
     await site.write({ "shop/a": `127.0.0.1:${backend.addr.port}` });

@@ -17,7 +17,7 @@ fullTest(
     const { bench } = receiver;
     const port = freePort();
     const tunnel = `  tunnel: { address: 127.0.0.1, ports: ${port}-${port} }\n`;
-    await bench.edit("receiver/pinnace.yaml", "receive:\n", `$&${tunnel}`);
+    await bench.edit("receiver/pinnace.yaml", /^ {2}tunnel: .*\n/m, tunnel);
     await receiver.replace();
     const backend = stack.use(
       Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, () => new Response("hello")),
