@@ -404,6 +404,19 @@ Deno.test("load: warns about an include entry that matches no files", () => {
   ]);
 });
 
+Deno.test("load: a folder with only a .gitkeep is empty on purpose", () => {
+  using conf = new Case({
+    "c.yaml": `include: [kept/, typo/]\n${services("a")}`,
+    "kept/.gitkeep": "",
+    "typo/.gitkeep": "",
+    "typo/b.yam": services("b"),
+  });
+  assertEquals(conf.load().ok, true);
+  assertEquals(conf.findings(), [
+    "c.yaml:1:18: warning: typo/ matches no files [config/include]",
+  ]);
+});
+
 Deno.test("load: reports a duplicate service in both files and keeps their last good content", () => {
   using conf = new Case({
     "c.yaml": "include: [a.yaml, b.yaml]\n",

@@ -193,7 +193,14 @@ function expandEntry(folder: string, entry: string, path: Path, checksums: Check
   const within = join(base, sep);
   const { names, subfolders } = listFolder(base, checksums);
   const files = names.map((name) => within + name);
-  return { files, subfolders, watch: [base], problems: warnIfEmpty(files, entry, path) };
+  const problems = files.length === 0 && isKeptEmpty(base) ? [] : warnIfEmpty(files, entry, path);
+  return { files, subfolders, watch: [base], problems };
+}
+
+/** Git keeps no empty folder, so a lone `.gitkeep` says that the folder is meant to be empty. */
+function isKeptEmpty(folder: string): boolean {
+  const entries = Array.from(Deno.readDirSync(folder));
+  return entries.length === 1 && entries[0]!.name === ".gitkeep";
 }
 
 function warnIfEmpty(files: readonly string[], entry: string, path: Path): Problem[] {
