@@ -11,7 +11,8 @@ import type { PreviewedSite, PreviewProblem, PreviewReport } from "./report.ts";
 const RESULTS: Readonly<Record<PreviewedSite["result"], string>> = {
   fails: "fails",
   changes: "would change",
-  unconfirmed: "has not confirmed these files, but no known object would change",
+  unconfirmed: "has not confirmed these files; no known service would change, " +
+    "but settings such as a sink's address are not compared",
   unchanged: "no change",
 };
 
@@ -49,9 +50,8 @@ export function previewMarkdown(report: PreviewReport, verbose: boolean): string
     ([text, sites]) =>
       escapeControls(`${listFirst(sites.map(({ name }) => name), MAX_NAMED)}: ${text}`),
   );
-  const verdict = report.ok ? "" : "**fails**; ";
   const parts = [
-    `**Pinnace preview:** ${verdict}${changesOf(report) || "no service would change"}`,
+    `**Pinnace preview:** ${verdictOf(report)}`,
     ...codeBlock("diff", changes.slice(1), MAX_COMMENT - MAX_UNKNOWN),
     totalsOf(report),
     ...doubts.length === 0 ? [] : [
@@ -61,6 +61,13 @@ export function previewMarkdown(report: PreviewReport, verbose: boolean): string
     ],
   ];
   return `${parts.join("\n\n")}\n`;
+}
+
+/** A failing site's edits may be missing from the changes, so none does not mean "no change". */
+function verdictOf(report: PreviewReport): string {
+  const changes = changesOf(report);
+  if (report.ok) return changes || "no service would change";
+  return changes ? `**fails**; ${changes}` : "**fails**";
 }
 
 /** Returns paragraphs of about `room` characters at most. No line can end the block. */

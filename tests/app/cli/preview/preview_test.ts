@@ -39,7 +39,8 @@ for (const kind of RECEIVERS) {
     await step("only confirmed files are no change", async () => {
       await says(0, /^ams: no change\nlis: no change\n\n2 sites: 0 failing/, "--strict");
       repository.propose("lis", { watch: { poll: "1m" } });
-      await says(0, /^lis: has not confirmed these files, but no known object would change$/m);
+      await says(0, /^lis: has not confirmed these files; no known service .* not compared$/m);
+      await says(0, /^\*\*Pinnace preview:\*\* no service would change\n/, "-o", "markdown");
     });
 
     await step("a tunnelled endpoint has the address of the files", async () => {
@@ -72,6 +73,7 @@ for (const kind of RECEIVERS) {
     await step("a large removal is held", async () => {
       repository.propose("lis", { services: MANY.slice(0, 2) });
       assertNotMatch(await says(1, /would hold the removal of 20 of 22/), /- shop\//);
+      await says(1, /^\*\*Pinnace preview:\*\* \*\*fails\*\*\n/, "-o", "markdown");
     });
 
     await step("a folder needs a site, and a site that is served needs a folder", async () => {
@@ -134,6 +136,8 @@ for (const kind of RECEIVERS) {
       assertNotMatch(await says(0, /not known: health/, "--strict"), /warning/);
       checkout.write("ams/more/.gitkeep", "");
       repository.propose("ams", { include: ["more/"] });
+      assertNotMatch(await says(0, /^ams: /m, "--strict"), /warning/);
+      await Deno.remove(`${checkout.path}/ams/more/.gitkeep`);
       await says(
         0,
         /^ {2}warning: \S+ams\/pinnace.yaml:\d+:\d+: more\/ matches no files \[config/m,
