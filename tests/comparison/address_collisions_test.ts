@@ -1,6 +1,7 @@
-/** Both kinds of receiver block the change that would give two services one virtual IP and port. */
+/** Both kinds of receiver block the change that would give two services one address and port. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { allocateAddress, AUTO_RANGE } from "../../lib/base/model/auto_address.ts";
+import { file } from "./moving_service.ts";
 import { blocksOf, entry, served } from "./tls_service.ts";
 import { World } from "./world.ts";
 
@@ -12,6 +13,17 @@ const BLOCKED = { [`ServiceEntry shop/${NEW}`]: "conflict" };
 function db(name: string, endpoint: string, { port = 5432, as = name, ...more } = {}) {
   const ports = [{ number: port, name: "tcp", protocol: "TCP" }];
   return entry(endpoint, as, [hostOf(name)], { ports, addresses: [ADDRESS], ...more });
+}
+
+/** Returns the objects that an edge makes of a service that lists `addresses`. */
+function listing(name: string, endpoint: string, addresses: string) {
+  const own = `ports: [5432/TCP]\nendpoints: [${endpoint}]\naddresses: [${addresses}]`;
+  return file(undefined, `name: ${name}\n${own}`);
+}
+
+/** Returns the same objects as manifests, or as 0.10.0 sends them. */
+function unmarked(objects) {
+  return objects.map((one) => ({ ...one, annotations: {} }));
 }
 
 const BASE = entry("10.9.0.1", "base", ["base.test"]);
@@ -54,6 +66,31 @@ for (const kind of ["single", "replica"] as const) {
         await world.time.sleep(1000);
         assertEquals([await endpointsOf(world), blocksOf(site)], [both, BLOCKED]);
       }
+    });
+
+    Deno.test(`${title}: a service without a virtual IP waits for an address that another lists`, async () => {
+      await using world = new World(kind, mode);
+      await world.receiver.start();
+      await world.connect("b", listing(OLD, "10.1.0.1", "10.8.0.0/24"));
+      const site = await world.connect("a", [BASE]);
+      for (const addresses of ["10.8.0.9", "10.8.0.0/16", "auto, 10.8.0.0/24"]) {
+        await world.publish(site, [BASE, ...listing(NEW, "10.2.0.1", addresses)]);
+        assertEquals([await endpointsOf(world), blocksOf(site)], [[["10.1.0.1"], []], BLOCKED]);
+      }
+      await world.publish(site, [BASE, ...listing(NEW, "10.2.0.1", "10.8.1.9")]);
+      assertEquals([await endpointsOf(world), blocksOf(site)], [[["10.1.0.1"], ["10.2.0.1"]], {}]);
+    });
+
+    Deno.test(`${title}: manifests may overlap, and an upgrade keeps an overlap that is served`, async () => {
+      await using world = new World(kind, mode);
+      await world.receiver.start();
+      const first = await world.connect("b", unmarked(listing(OLD, "10.1.0.1", "10.8.0.0/24")));
+      const second = await world.connect("a", unmarked(listing(NEW, "10.2.0.1", "10.8.0.9")));
+      assertEquals(await endpointsOf(world), [["10.1.0.1"], ["10.2.0.1"]]);
+      await world.publish(first, listing(OLD, "10.1.0.2", "10.8.0.0/24"));
+      await world.publish(second, listing(NEW, "10.2.0.2", "10.8.0.9"));
+      assertEquals(await endpointsOf(world), [["10.1.0.2"], ["10.2.0.2"]]);
+      assertEquals([blocksOf(first), blocksOf(second)], [{}, {}]);
     });
 
     Deno.test(`${title}: one of two entries in the same push is served`, async () => {

@@ -7,9 +7,16 @@
 import ipaddr from "ipaddr.js";
 import { audienceOf, audiencesOverlap, type Exported } from "./audience.ts";
 import { allocateAddress } from "./auto_address.ts";
+import { REGISTRY_ANNOTATION } from "./registry_annotation.ts";
 import { formatHostPort } from "../util/host_port.ts";
 
 export const COLLISION_RULE = { id: "pinnace/address-collision", severity: "error" } as const;
+
+/** `true` on the ServiceEntry of a service that nothing else would tell from a manifest. */
+export const LISTED_ADDRESSES_ANNOTATION = "pinnace-listed-addresses";
+
+/** An entry with one of these annotations is not a manifest. */
+export const SERVICE_MARKS: readonly string[] = [REGISTRY_ANNOTATION, LISTED_ADDRESSES_ANNOTATION];
 
 /** The older service must keep its address, because its callers have resolved it already. */
 const VIRTUAL_IP_REMEDY = "give the newer of the two another host, or an unused IP, as in " +
@@ -24,8 +31,8 @@ export interface AddressUser extends Exported {
   readonly hosts: readonly string[];
   readonly addresses: readonly string[];
   /**
-   * Whether it is a service or a registry's entry, and not a manifest. A receiver is not told that,
-   * so by default it counts as a service if it has a virtual IP.
+   * Whether it is a service or a registry's entry, and not a manifest. By default it counts as a
+   * service if it has a virtual IP. Any other service has one of the {@link SERVICE_MARKS}.
    */
   readonly isService?: boolean | undefined;
 }

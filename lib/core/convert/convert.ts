@@ -14,6 +14,7 @@ import {
   virtualServiceCodec,
 } from "../../base/wire/messages.ts";
 import { WireError } from "../../base/wire/wire_error.ts";
+import { withListedAddressesMark } from "./address_collisions.ts";
 import { entryServicesOf } from "./cluster_move.ts";
 import { CRD_LIMIT_RULE } from "./crd/limits.ts";
 import { checkServiceLimits } from "./crd/service_limits.ts";
@@ -54,7 +55,7 @@ export function convertService(service: Service): Conversion {
   if (findings.some(({ severity }) => severity === "error")) return { resources: [], findings };
   try {
     const served = localNetworkFirst(withFailoverLabels(endpoints, clean));
-    const marked = withSharedAddressMark(clean);
+    const marked = withListedAddressesMark(withSharedAddressMark(clean));
     const inService = served === clean.endpoints ? marked : { ...marked, endpoints: served };
     const entry = served === clean.endpoints ? message : toServiceEntry(inService);
     const parts = entryServicesOf(inService);

@@ -32,7 +32,7 @@ export function toServiceEntry(service: Service): Partially<ServiceEntry> {
   return message;
 }
 
-function declaredPorts(service: Service): readonly ServicePort[] {
+export function declaredPorts(service: Service): readonly ServicePort[] {
   if (!servesTlsAsTcp(service)) return service.ports;
   return service.ports.map((port) => callerEncrypts(port) ? { ...port, protocol: "TCP" } : port);
 }

@@ -3,10 +3,11 @@ import {
   type AddressUser,
   type Listener,
   listenersOf,
+  SERVICE_MARKS,
 } from "../../base/model/address_collision.ts";
 import { namespaceOf, type Resource } from "../../base/model/resource.ts";
+import { hasAnnotation } from "../../base/wire/entry_head.ts";
 import { readExportTo, readTcpEntry } from "../../base/wire/tcp_entry.ts";
-import { isOfRegistry } from "./instances.ts";
 
 export function listenersOfEntry({ bytes }: Resource): Listener[] {
   const { addresses = [], ports = [] } = readTcpEntry(bytes) ?? {};
@@ -21,6 +22,6 @@ export function addressUserOf(entry: Resource): AddressUser {
     hosts,
     addresses,
     exportTo: readExportTo(entry.bytes),
-    isService: isOfRegistry(entry) || undefined,
+    isService: SERVICE_MARKS.some((key) => hasAnnotation(entry.bytes, key)) || undefined,
   };
 }

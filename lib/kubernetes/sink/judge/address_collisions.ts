@@ -12,8 +12,8 @@ import {
   type Listener,
   listenerKey,
   rivalKeysOf,
+  SERVICE_MARKS,
 } from "../../../base/model/address_collision.ts";
-import { REGISTRY_ANNOTATION } from "../../../base/model/registry_annotation.ts";
 import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
 import { Multimap } from "../../../base/util/indexes/multimap.ts";
 import { addressUserOf, listenersOfEntry } from "../../../core/snapshot/address_user.ts";
@@ -101,6 +101,6 @@ function liveUserOf({ name, hosts, addresses = [], spec, annotations }: LiveObje
     hosts,
     addresses,
     exportTo: JSON.parse(spec).exportTo ?? [],
-    isService: REGISTRY_ANNOTATION in annotations || undefined,
+    isService: SERVICE_MARKS.some((key) => key in annotations) || undefined,
   };
 }

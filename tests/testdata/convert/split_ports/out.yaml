@@ -187,12 +187,14 @@ spec:
   exportTo:
     - '*'
 ---
-# version f2fe711dbbd32fb4
+# version da8148d328de1893
 apiVersion: networking.istio.io/v1
 kind: ServiceEntry
 metadata:
   name: streams
   namespace: default
+  annotations:
+    pinnace-listed-addresses: 'true'
 spec:
   hosts:
     - streams.default.svc.cluster.local
