@@ -1,6 +1,7 @@
 /**
  * Upgrades the set-up that the argument names, while a pod calls every service and keeps a
- * connection to each TCP port. `upgrade_test.ts` starts this script in a network namespace of its own.
+ * connection to each TCP port. The edge's upgrade comes with an edit. `upgrade_test.ts` starts this
+ * script in a network namespace of its own.
  *
  * @module
  */
@@ -11,6 +12,7 @@ import { fileOf, hostOf } from "../providers/mesh.ts";
 import { eventually } from "../providers/scenario.ts";
 import { SteadyCalls } from "../providers/steady_calls.ts";
 import { Machine } from "../recipes/machine.ts";
+import { AFTER_EDIT, assertEditArrived, BEFORE_EDIT, KEPT_TARGETS } from "./edited_file.ts";
 import { startBackends, type Target } from "./guide_files.ts";
 import { EDGE_FILE, SET_UPS, type SetUpName } from "./set_ups.ts";
 
@@ -36,9 +38,13 @@ async function addMarker(machine: Machine, caller: Caller, name: string): Promis
 async function upgrade(setUp: SetUpName): Promise<void> {
   await using machine = await Machine.create();
   await using stack = new AsyncDisposableStack();
-  const { texts, targets } = await startBackends(stack, await prepareCalls(machine.folder, PORTS));
+  const guide = await startBackends(stack, await prepareCalls(machine.folder, PORTS));
+  const targets = [...guide.targets, ...KEPT_TARGETS];
   await machine.run("mkdir services");
-  for (const [at, text] of texts.entries()) await machine.folder.write(`services/${at}.yaml`, text);
+  for (const [at, text] of guide.texts.entries()) {
+    await machine.folder.write(`services/${at}.yaml`, text);
+  }
+  await machine.folder.write("services/edited.yaml", BEFORE_EDIT);
   const { istiod, upgrades } = await SET_UPS[setUp](machine, stack);
   const caller = stack.use(await Caller.withSidecar(istiod, DRAIN_FLAGS));
   const settle = async (marker: string): Promise<void> => {
@@ -61,12 +67,14 @@ async function upgrade(setUp: SetUpName): Promise<void> {
   );
   const streams = targets.filter(({ isStream }) => isStream);
   const connections = await Promise.all(streams.map(({ host, port }) => caller.hold(host, port)));
+  const edit = async () => void await machine.folder.write("fra/services/edited.yaml", AFTER_EDIT);
   for (const [at, upgradeOne] of upgrades.entries()) {
-    await upgradeOne();
+    await upgradeOne(at === upgrades.length - 1 ? edit : undefined);
     await settle(`after-${at}`);
     await pod.succeed(5);
   }
   await machine.run(`pinnace status --config ${EDGE_FILE} --wait`);
+  await assertEditArrived(caller, istiod);
   await settle("last");
   await pod.succeed(5);
 
@@ -74,7 +82,7 @@ async function upgrade(setUp: SetUpName): Promise<void> {
   for (const assertOpen of connections) await assertOpen();
   const hasOwnAddress = (host: string) =>
     caller.virtualIps(host).some((ip) => /^2(?:4[89]|5)/.test(ip));
-  assertEquals(streams.filter(({ host }) => !hasOwnAddress(host)), []);
+  assertEquals(guide.targets.filter(({ host, isStream }) => isStream && !hasOwnAddress(host)), []);
   assertNotEquals(caller.virtualIp(hostOf("orders")), undefined, "orders does not resolve");
 }
 

@@ -10,6 +10,7 @@ import { Kube } from "../lib/kube.ts";
 import { LAST_RELEASE, releasePeer } from "../lib/releases.ts";
 import { until } from "../lib/wait.ts";
 import { HOSTS, type Machine, tokenIn } from "../recipes/machine.ts";
+import { GRANTS } from "./edited_file.ts";
 
 export const EDGE_FILE = "fra/pinnace.yaml";
 
@@ -19,7 +20,7 @@ const XDS = "127.0.0.1:15010";
 const REPLICAS = [HOSTS["receiver.example.org"], HOSTS["standby.example.org"]];
 
 /** Replaces one process by that of this checkout. */
-type Upgrade = () => Promise<void>;
+type Upgrade = (whileStopped?: () => Promise<void>) => Promise<void>;
 
 export interface Running {
   readonly istiod: Istiod;
@@ -87,16 +88,17 @@ function old(): string {
 
 async function serve(machine: Machine, flags: string): Promise<Upgrade> {
   const server = await machine.serve(`${old()} ${flags}`);
-  return async () => {
+  return async (whileStopped) => {
     server.signal("SIGTERM");
     await server.end();
+    await whileStopped?.();
     await machine.serve(`pinnace ${flags}`);
   };
 }
 
 /** `flags` select the receiver. */
 async function joinSite(machine: Machine, flags: string): Promise<Upgrade> {
-  const invite = `invite fra --namespace shop --host '*.vendor.example' ${flags}`;
+  const invite = `invite fra --namespace shop --host '*.vendor.example' ${GRANTS} ${flags}`;
   const token = tokenIn(await machine.run(`${old()} ${invite}`));
   await machine.run(`${old()} join ${token} --dir fra\nmv services fra/`);
   await machine.edit(EDGE_FILE, /^services:.*/ms, "include: [services/]\n");
