@@ -11,7 +11,9 @@ import { withRootCauses } from "../../base/model/root_causes.ts";
 import { MOVING_FROM_ANNOTATION, siteNameOf } from "../../base/model/site_move.ts";
 import { cachedByIdentity } from "../../base/util/cached_by_identity.ts";
 import { decodeEntry } from "../../base/wire/decode_entry.ts";
+import { encodeResource } from "../../base/wire/encode_resource.ts";
 import { hasAnnotation } from "../../base/wire/entry_head.ts";
+import { mcpResourceCodec } from "../../base/wire/messages.ts";
 import { hostsOfEntry } from "../../core/snapshot/entry_hosts.ts";
 import { isOfRegistry, SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
 
@@ -50,14 +52,26 @@ export function movesFrom(entry: Resource, source: string): boolean {
   return source !== NO_SITE && (site === source || site === siteNameOf(source));
 }
 
+/** Returns an entry as it would be without the key. Any other object is returned as it is. */
+export const withoutMovingFrom = cachedByIdentity((resource: Resource): Resource => {
+  if (!hasAnnotation(resource.bytes, MOVING_FROM_ANNOTATION)) return resource;
+  const { metadata, body } = mcpResourceCodec.decode(resource.bytes);
+  if (!body?.typeUrl.endsWith(`.${SERVICE_ENTRY}`)) return resource;
+  const { [MOVING_FROM_ANNOTATION]: _, ...annotations } = metadata!.annotations;
+  const [namespace, name] = resource.name.split("/") as [string, string];
+  return encodeResource({ namespace, name, labels: metadata!.labels, annotations }, body);
+});
+
 export function withSiteMoves(
   blocked: readonly BlockedObject[],
   ownership: ServedOwners,
 ): readonly BlockedObject[] {
   const taken = new Map<string, TakenEntry>();
-  for (const { name } of blocked.filter((one) => one.kind === SERVICE_ENTRY && isContest(one))) {
-    const entry = takenEntry(name, ownership);
-    if (entry !== undefined) taken.set(name, entry);
+  for (const { kind, name } of blocked.filter(isContest)) {
+    // An entry that is identical to the old site's is not blocked, but its rules may be.
+    const isEntry = kind === SERVICE_ENTRY;
+    const entry = takenEntry(isEntry ? name : serviceOf(name), ownership);
+    if (entry && (isEntry || entry.movingFrom !== undefined)) taken.set(entry.name, entry);
   }
   if (taken.size === 0) return blocked;
 
@@ -70,7 +84,7 @@ export function withSiteMoves(
     // A rule whose name a third site has would still be blocked after the move.
     if ((ownership.ownerOf(cause) ?? entry.owner) !== entry.owner) return block;
     return movesFrom(ownership.sent(entry.name)!, entry.owner)
-      ? waitingBlock(block, entry)
+      ? waitingBlock(block, entry, byKey)
       : withMoveRemedy(block, entry);
   });
 }
@@ -92,7 +106,11 @@ function takenEntry(name: string, ownership: ServedOwners): TakenEntry | undefin
   return { name, owner, movingFrom: movingFromOf(entry).site };
 }
 
-function waitingBlock({ kind, name }: BlockedObject, entry: TakenEntry): BlockedObject {
+function waitingBlock(
+  { kind, name }: BlockedObject,
+  entry: TakenEntry,
+  blocks: ReadonlyMap<string, BlockedObject>,
+): BlockedObject {
   const entryKey = keyOf({ kind: SERVICE_ENTRY, name: entry.name });
   return {
     kind,
@@ -100,7 +118,7 @@ function waitingBlock({ kind, name }: BlockedObject, entry: TakenEntry): Blocked
     code: "moving",
     reason: `it is moving from ${entry.movingFrom}, which still serves it`,
     remedy: `to finish the move, remove the service at ${entry.movingFrom}`,
-    ...(keyOf({ kind, name }) !== entryKey && { waitsFor: entryKey }),
+    ...(keyOf({ kind, name }) !== entryKey && blocks.has(entryKey) && { waitsFor: entryKey }),
   };
 }
 

@@ -7,6 +7,7 @@ import type { MergeObstacle, Minority } from "../hosts/verdict.ts";
 import type { Resource } from "../../base/model/resource.ts";
 import type { Collection } from "../../core/snapshot/collection.ts";
 import { withEitherExport } from "../../core/snapshot/default_export.ts";
+import { withoutMovingFrom } from "../hosts/site_moves.ts";
 
 /** A contributor to the union: the local configuration or a remote source. */
 export interface MergeSource {
@@ -73,5 +74,11 @@ export function isCopy(
   { claim, rival, host, obstacle }: Omit<LostClaim, "is">,
 ): boolean {
   return host === undefined && obstacle.is !== "oneSite" &&
-    withEitherExport(claim.resource, ({ version }) => version === rival.resource.version);
+    hasSameContent(claim.resource, rival.resource);
+}
+
+/** Ignores the default of `exportTo`, and `movingFrom`, which only the new site of a move has. */
+export function hasSameContent(a: Resource, b: Resource): boolean {
+  const { version } = withoutMovingFrom(b);
+  return withEitherExport(withoutMovingFrom(a), (form) => form.version === version);
 }

@@ -8,12 +8,11 @@ import { mustYield } from "../hosts/mutual_wait.ts";
 import type { Presence, SiteName } from "../hosts/offer.ts";
 import { hostsOfRuleSpec } from "../../base/model/full_host.ts";
 import { RULE_KINDS } from "../../base/model/shared_hosts.ts";
-import { withEitherExport } from "../../core/snapshot/default_export.ts";
 import { hostsOfEntry } from "../../core/snapshot/entry_hosts.ts";
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
 import { trafficObjectOf } from "../../core/safety/resolve/host_changes.ts";
 import type { Resource } from "../../base/model/resource.ts";
-import type { MergeClaim, PendingEntries } from "./claim.ts";
+import { hasSameContent, type MergeClaim, type PendingEntries } from "./claim.ts";
 import { canMerge, type EntryClaim } from "./entry_claim.ts";
 import type { HostTable } from "./host_table.ts";
 import type { KindUnion } from "./kind_union.ts";
@@ -44,7 +43,7 @@ export function findYieldingEntry(
   if (kept === undefined) return undefined;
 
   const agrees = (entry: Resource): boolean =>
-    withEitherExport(resource, ({ version }) => version === entry.version) ||
+    hasSameContent(resource, entry) ||
     (mergesSameName && canMerge(resource, entry));
   const isKept = (kind: string, object: MergeClaim): boolean => {
     if (kind === SERVICE_ENTRY) return object.resource.name === kept.resource.name;
