@@ -97,6 +97,24 @@ function inCluster(target: ServedTarget, percent: number): ServedTarget {
   return { ...target, subsets, hasPolicy: false, share: { of: "cluster", percent } };
 }
 
+/** While the machines stand in, the cluster's routes give them the pods' share too. */
+export function withMachinesStandingIn(served: ServedService): ServedService {
+  const targets = served.targets.map((target): ServedTarget => {
+    if (target.share?.of !== "cluster") {
+      return { ...target, share: target.share && { of: "machines", percent: WHOLE_SHARE } };
+    }
+    const host = target.host.toLowerCase();
+    const machines = { host: machinesHost(host), subset: "", weight: WHOLE_SHARE };
+    const isDivided = ({ shares }: ServedRoute): boolean =>
+      shares.length > 0 && shares.every((one) => one.host === host || one.host === machines.host);
+    const routes = target.routes.map((one) =>
+      isDivided(one) ? { ...one, shares: [machines] } : one
+    );
+    return { ...inCluster(target, 0), routes };
+  });
+  return { ...served, targets };
+}
+
 async function machineTargets(
   own: Service,
   ports: readonly ServicePort[],
