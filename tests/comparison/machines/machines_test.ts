@@ -198,7 +198,7 @@ scenario(
 );
 
 scenario("a receiver's old backup does not lock the first machine's edit out", async (site) => {
-  const backups = [await site.backUp("single"), await site.backUp("replica")];
+  const backups = await Array.fromAsync(["single", "replica"], (kind) => site.backUp(kind));
   await site.pass(10_000);
   site.ask(site.first, { files: 2 });
   await site.pass(3000);
