@@ -54,6 +54,28 @@ export const CASES: Readonly<Record<string, Case>> = {
     route: "unreplicated",
     events: [{ do: "edit", site: "ams", toCluster: 20 }],
   },
+  "the other members outvote one that is switched off": {
+    route: "replica",
+    events: [
+      { do: "edit", site: "ams", service: "pos" },
+      { do: "edit", site: "fra", service: "pos" },
+      { do: "edit", site: "lis", service: "pos" },
+      { do: "stop", site: "lis" },
+      { do: "edit", site: "ams", service: "pos", port: 81 },
+      { do: "edit", site: "fra", service: "pos", port: 81 },
+    ],
+  },
+  "a Service has the host of a site that is switched off": {
+    route: "replica",
+    events: [
+      { do: "deploy", site: "ams", pods: "unready" },
+      { do: "stop", site: "ams" },
+      { do: "deploy", site: "ams", pods: "ready" },
+      { do: "stop", site: "fra" },
+      { do: "deploy", site: "fra", pods: "ready" },
+      { do: "deploy", site: "fra", pods: "absent" },
+    ],
+  },
   "a site is switched off, and another one changes": {
     route: "replica",
     events: [{ do: "stop", site: "fra" }, { do: "edit", site: "ams", port: 81 }],

@@ -69,9 +69,8 @@ class Author {
     }
     if (chance(0.15)) return { do: "stop", site, machine: pick(machines).name };
     const isMoving = folder.services.orders?.toCluster !== undefined;
-    // Replicas judge a site's objects only while it is connected, so nothing displaces an absent one.
-    const isReplica = this.#setup.route === "replica";
-    const isJudged = !isReplica || stopped.length === 0;
+    // Replicas compare a moving service with its Service and gateway only while its site is connected.
+    const isJudged = this.#setup.route !== "replica" || stopped.length === 0 || !isMoving;
     if (writesToCluster(this.#setup.route) && isJudged && chance(isMoving ? 0.6 : 0.03)) {
       const pods = pick(["ready", "ready", "unready", "absent"]);
       return {
@@ -91,13 +90,12 @@ class Author {
       ...(machines.length > 1 && chance(0.25) && { missesSecond: true }),
     };
     if (service in folder.services && chance(0.15)) return { do: "remove", ...request };
-    const mayOutvote = isReplica && service === "pos" && this.#sites.length > 2;
     const endpoints = ENDPOINTS.filter(() => chance(0.6));
     return {
       do: "edit",
       ...request,
       ...(chance(0.1) && { isChecked: true }),
-      ...(!mayOutvote && chance(0.25) && { port: pick([80, 81]) }),
+      ...(chance(0.25) && { port: pick([80, 81]) }),
       ...(endpoints.length > 0 && chance(0.4) && { endpoints }),
       drained: chance(0.35) ? ENDPOINTS.filter(() => chance(0.5)) : [],
       ...(service !== "pos" && chance(0.4) && { blue: pick([0, 50, 90, 100]) }),

@@ -1,6 +1,13 @@
 /** Compares the files that sites report with those that they should run. No I/O. */
-import type { FileObstacle, FleetSite, ReportedFiles, RestartKey } from "../../base/model/fleet.ts";
-import { reportsIneffectiveEdit } from "./remedies.ts";
+import type {
+  FileObstacle,
+  FleetSite,
+  ReportedFiles,
+  RestartKey,
+  SiteProblem,
+} from "../../base/model/fleet.ts";
+import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../core/snapshot/instances.ts";
+import { isRefusedObject, reportsIneffectiveEdit } from "./remedies.ts";
 import { expectedStandby } from "./standby.ts";
 
 /** The digest of the files in a site's folder, or the reason why it cannot be computed. */
@@ -63,13 +70,23 @@ export function compareFiles(site: FleetSite, expected: ExpectedFiles | undefine
   };
 }
 
-/** The receiver goes on serving what an absent site last sent, so an unchanged folder is in effect. */
+/** An absent site's unchanged folder is in effect while the receiver serves what the site last sent. */
 function judgeOffline(site: FleetSite, digest: string): FileComparison {
   const files = site.report?.files;
-  if (files?.digest !== digest || !judgeCurrent(site, files).isConfirmed) {
+  if (files?.digest !== digest || !files.isConfirmed) {
     return lacking("not known", "the site is not connected, and has not confirmed these files");
   }
-  const note = "the site is not connected, but had confirmed these files before it left";
+  const fault = site.problems.find((one) => isRefusedObject(one) || reportsIneffectiveEdit(one));
+  if (fault) return lacking("not known", `the site is not connected; ${describeProblem(fault)}`);
+  const { unreadKinds = [] } = site;
+  const right = `the right to list ${unreadKinds.join(" and ")} objects`;
+  if (unreadKinds.includes(SERVICE_ENTRY) || unreadKinds.includes(WORKLOAD_ENTRY)) {
+    return lacking("not known", `the site is not connected, and judging it needs ${right}`);
+  }
+  const doubt =
+    `; another object may have displaced one of its own since, which is not known without ${right}`;
+  const note = "the site is not connected, but had confirmed these files before it left" +
+    (unreadKinds.length > 0 ? doubt : "");
   return standbyLack(site, digest) ?? { state: "not known", isConfirmed: false, note };
 }
 
@@ -96,14 +113,14 @@ function stateWithoutDigest({ obstacle }: ReportedFiles): FileComparison["state"
 function judgeCurrent(site: FleetSite, files: ReportedFiles): FileComparison {
   if (!files.isConfirmed) return lacking("current", describeObstacle(files));
   // The receiver knows of a refusal, as after a change of grants, before the site reports it.
-  const isRefused = site.problems.some(({ kind, severity }) =>
-    kind === "blocked" && severity === "error"
-  );
-  if (isRefused) return lacking("current", OBSTACLES.blocked);
+  if (site.problems.some(isRefusedObject)) return lacking("current", OBSTACLES.blocked);
   const ineffective = site.problems.find(reportsIneffectiveEdit);
   if (ineffective === undefined) return { state: "current", isConfirmed: true };
-  const { subject, message, remedy } = ineffective;
-  return lacking("current", `${subject ? `${subject}: ` : ""}${message}; ${remedy}`);
+  return lacking("current", describeProblem(ineffective));
+}
+
+function describeProblem({ subject, message, remedy = SEE_SITE }: SiteProblem): string {
+  return `${subject ? `${subject}: ` : ""}${message}; ${remedy}`;
 }
 
 function lacking(state: FileComparison["state"], lacks: string): FileComparison {

@@ -1,5 +1,8 @@
 /** Reads the fleet from the Leases of a receiver's replicas, none of which has to be running. */
 import { shellWords } from "../../../base/util/shell.ts";
+import { shortHostDomain } from "../../../base/model/full_host.ts";
+import type { Settings } from "../../../base/model/settings.ts";
+import type { Profile } from "../../../sites/enrol/profile.ts";
 import { DAMAGED_HINT, parseRecord } from "../../../sites/enrol/record.ts";
 import { ServedCertificate } from "../../../sites/enrol/served_certificate.ts";
 import { buildFleet } from "../../../sites/fleet/fleet.ts";
@@ -23,6 +26,7 @@ import {
 import { chooseNamespace, type ReceiverFlags } from "../sites/receiver.ts";
 import { ArgumentError, reportErrors, SetupError } from "../certs/setup_error.ts";
 import type { Screens } from "../output/terminal.ts";
+import { judgeAbsentSites } from "./absent_sites.ts";
 import { OwnedObjects, readSharedHosts, readSiteEntries } from "./cluster_hosts.ts";
 import type { FleetSource, UseFleet } from "./source.ts";
 import { optionArguments } from "../flags.ts";
@@ -63,16 +67,25 @@ function clusterSource(
 ): FleetSource {
   let leases: LeaseRecords = new Map();
   let owned = new OwnedObjects(connection);
-  const readWith = async (sharedHosts: () => Promise<SharedHost[]>): Promise<Fleet> => {
+  const readWith = async (
+    sharedHosts: () => Promise<SharedHost[]>,
+    judgesAbsent = false,
+  ): Promise<Fleet> => {
     leases = await listLeases(connection.resources.client, namespace, connection.signal);
     owned = new OwnedObjects(connection);
-    return await readFleet(connection, namespace, leases, sharedHosts);
+    return await readFleet(
+      connection,
+      namespace,
+      leases,
+      sharedHosts,
+      judgesAbsent ? owned : undefined,
+    );
   };
   const receiverFlags = flagsFor(flags.kubeconfig, connection, flags.receiverNamespace);
   return {
     receiver: { connection, namespace },
     read: async () => {
-      const fleet = await readWith(() => sharedHostsOrWarn(owned, leases, screens));
+      const fleet = await readWith(() => sharedHostsOrWarn(owned, leases, screens), true);
       if (fleet.sites.length === 0) {
         await warn(screens, [
           `the namespace ${namespace} has no sites; if the replicas run in another, use --receiver-namespace`,
@@ -80,7 +93,7 @@ function clusterSource(
       }
       return fleet;
     },
-    poll: () => readWith(() => Promise.resolve([])),
+    poll: (options) => readWith(() => Promise.resolve([]), options?.judgesAbsent),
     isOutage: (error) => error instanceof OutageError,
     receiverFlags: () => Promise.resolve(receiverFlags),
     detailsOf: async (site) => ({
@@ -112,15 +125,18 @@ export async function searchNamespaces({ resources, signal }: Connection): Promi
   return [...new Set([...objects, ...await receiverNamespaces(resources, signal)])];
 }
 
+/** Without `owned`, the disconnected sites are as their Leases have them. */
 async function readFleet(
   connection: Connection,
   namespace: string,
   leases: LeaseRecords,
   sharedHosts: () => Promise<SharedHost[]>,
+  owned: OwnedObjects | undefined,
 ): Promise<Fleet> {
   const { resources: { client }, signal } = connection;
   // Later requests advance the server's time, in which these Leases would seem to expire.
-  const contacts = contactsOf(leases, client.serverTime);
+  const listedAt = client.serverTime;
+  const recorded = contactsOf(leases, listedAt);
   const texts = await new ClusterSiteStore(client, namespace, signal).list();
   const records = [...texts].flatMap(([id, text]) => parseRecord(id, text) ?? []);
   const incomplete = records.length < texts.size
@@ -130,7 +146,17 @@ async function readFleet(
   const profile = await listedProfile(connection.resources, namespace, signal);
   const served = profile && await ServedCertificate.verify(profile, records, client.serverTime);
   const sites = served?.assess(records) ?? records;
+  const clusterDomain = clusterDomainIn(profile);
+  const contacts = owned
+    ? await judgeAbsentSites(recorded, { connection, owned, leases, now: listedAt, clusterDomain })
+    : recorded;
   return buildFleet(contacts, sites, client.serverTime, incomplete, shared);
+}
+
+/** Only replicas that take invited sites publish their settings. */
+function clusterDomainIn(profile: Profile | undefined): string {
+  const { defaults }: Partial<Settings> = JSON.parse(profile?.judging?.settings ?? "{}");
+  return defaults ? shortHostDomain(defaults) : "svc.cluster.local";
 }
 
 function sharedHostsOrWarn(

@@ -8,8 +8,11 @@ export interface FleetSource {
   /** The admin API, or the cluster and the namespace of the replicas. */
   readonly receiver: Located | { readonly connection: Connection; readonly namespace: string };
   read(): Promise<Fleet>;
-  /** Like {@link read}, but cheap enough to repeat. The result may lack the shared hosts. */
-  poll(): Promise<Fleet>;
+  /**
+   * Like {@link read}, but cheap enough to repeat. The result may lack the shared hosts, and has a
+   * disconnected site as it was last recorded, unless `judgesAbsent` is set.
+   */
+  poll(options?: { readonly judgesAbsent: boolean }): Promise<Fleet>;
   /** Whether a failure to read may end by itself, as when the receiver restarts. */
   isOutage(error: unknown): boolean;
   /** Returns the quoted flags with which a command about sites finds this receiver. */

@@ -45,7 +45,7 @@ export function previewFiles(
     const folders = readSiteFolders(options.files);
     return withSource(receiver, isNamed, async (source) => {
       const previewer = await previewerOf(source);
-      const fleet = await source.poll();
+      const fleet = await source.poll({ judgesAbsent: true });
       if (fleet.incomplete !== undefined) {
         throw new SetupError("the receiver's list of sites is incomplete", fleet.incomplete);
       }
