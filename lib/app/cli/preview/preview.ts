@@ -158,7 +158,7 @@ class FleetPreview {
         loaded.push(...more);
         continue;
       }
-      const early = earlyRemovals(changes, this.#fleet.sites);
+      const early = earlyRemovals(changes, this.#fleet.sites, (one) => this.#runsItsFolder(one));
       for (const [index, { site, files }] of loaded.entries()) {
         const otherSiteOf = otherSiteFinder(changes, this.#fleet.sites, site);
         const report = siteReport(site, files, sources[index]!, otherSiteOf, early.get(site));

@@ -28,6 +28,7 @@ export function waitingSites(
 export function earlyRemovals(
   changes: readonly SiteChange[],
   sites: readonly FleetSite[],
+  runsItsFolder: (site: FleetSite) => boolean,
 ): Map<FleetSite, PreviewProblem[]> {
   const removals = new Map(changes.map((one) => [one.site, hostsOnlyIn(one.before, one.after)]));
   const additions = changes.flatMap(({ site, before, after }) =>
@@ -44,6 +45,10 @@ export function earlyRemovals(
       !removals.get(site)?.has(host) &&
       site.sharedHosts?.entries.some((one) => one.state === "serving" && one.hosts.includes(host))
     );
+  // A receiver forgets what a site waits for when that site disconnects. An entry that is identical
+  // to the served one is not blocked, so only the site's files show that it has been sent.
+  const isWaiting = ({ site, service }: typeof additions[number]): boolean =>
+    site.isConnected && (runsItsFolder(site) || isBlockedAt(site, service));
   const additionsByHost = Map.groupBy(additions, ({ host }) => host);
   return new Map(
     removals.entries().map(([from, removed]) => {
@@ -58,12 +63,9 @@ export function earlyRemovals(
   );
 }
 
-/** A receiver forgets what a site waits for when that site disconnects. */
-function isWaiting(
-  { site, service }: { readonly site: FleetSite; readonly service: string },
-): boolean {
-  return site.isConnected &&
-    (movingServices(site.report?.health).includes(service) || blockedServices(site).has(service));
+function isBlockedAt(site: FleetSite, service: string): boolean {
+  return movingServices(site.report?.health).includes(service) ||
+    blockedServices(site).has(service);
 }
 
 function earlyRemoval(service: string, from: FleetSite, to: FleetSite): PreviewProblem {

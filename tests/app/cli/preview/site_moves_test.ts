@@ -143,6 +143,18 @@ for (const kind of RECEIVERS) {
     assertEquals((await repository.preview()).ok, false);
   });
 
+  fullTest(`movingFrom: the old site may remove an identical service (${kind})`, async () => {
+    await using repository = await Repository.open(kind, { from: [{ source: sourceOf("*") }] });
+    await repository.addSite("fra", [ORDERS, AT_FRA]);
+    await repository.checkout.confirmed();
+    await repository.addSite("ams", [{ ...AT_FRA, movingFrom: "fra" }]);
+    await until("ams is listed", async () => (await repository.checkout.fleet("ams")).code === 0);
+    await repository.checkout.confirmed();
+    repository.propose("fra", { services: [ORDERS] });
+    const { code, stdout } = await repository.check();
+    assertEquals(code, 0, stdout);
+  });
+
   fullTest(`movingFrom: the old site must wait for a disconnected one (${kind})`, async () => {
     await using repository = await Repository.open(kind);
     await repository.addSite("fra", [ORDERS, AT_FRA]);
