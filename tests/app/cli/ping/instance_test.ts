@@ -208,7 +208,11 @@ fullTest("ping: fails if a service reaches nobody, and suggests a mistyped names
   await using mesh = new Mesh();
   const receive = { from: [{ source: "spiffe://example.org/edge/*", namespaces: ["shop"] }] };
   await mesh.start(receive, { peers: [{ match: {}, namespaces: ["bank"] }] });
-  await mesh.edge("fra", [service("web", web.port), { ...service("typo", 1), namespace: "shpo" }]);
+  await mesh.edge("fra", [
+    service("web", web.port),
+    { ...service("direct", 1), endpoints: ["192.0.2.1"], tunnel: false },
+    { ...service("typo", 1), namespace: "shpo" },
+  ]);
   const failsWith = (name: string, pattern: RegExp) =>
     eventually(async () =>
       assertMatch(failureOf(await ping(name, ...flagsOf(mesh.receiver))), pattern)
@@ -219,5 +223,7 @@ fullTest("ping: fails if a service reaches nobody, and suggests a mistyped names
   await mesh.stop();
   await mesh.configure(receive);
   await mesh.receiver.run();
-  await failsWith("web", /^delivery: .*no sink or connected client gets it; connect istiod/);
+  await failsWith("direct", /^delivery: .*no sink or connected client gets it; connect istiod/);
+  // The tunnel is on loopback, where a caller needs no mesh.
+  await failsWith("web", /^none$/);
 });
