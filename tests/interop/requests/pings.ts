@@ -49,7 +49,11 @@ export async function checkPings(world: World): Promise<void> {
     expect("pinnace ping loopback", "failed at delivery", /127\.0\.0\.1.*loopback/),
     expect("pinnace ping orders:81", "failed at delivery", /without the port 81/),
   ]);
-  await expect("pinnace ping behind-nat", "failed at endpoint", /no route.*turn on the tunnel/s);
+  await expect(
+    "pinnace ping behind-nat",
+    "failed at endpoint",
+    /cannot be reached.*turn on the tunnel/s,
+  );
   await expect("pinnace ping closed", "failed at endpoint", /refuses this port/);
   await expect("pinnace ping dead", "failed at endpoint", /backend is dead.*connection refused/);
 
