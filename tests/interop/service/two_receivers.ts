@@ -145,7 +145,7 @@ export async function editAndRename(machine: Machine, host: Host): Promise<void>
   // The last command is `diff`, which exits with 1 if there are differences.
   const checked = await machine.shell(`${check!.trimEnd()} || test $? = 1`);
   assertStringIncludes(checked, "passed");
-  assertStringIncludes(checked, "+ ServiceEntry shop/orders");
+  assertStringIncludes(checked, "+ shop/orders  80:9000/HTTP at");
   await machine.shell(apply!);
   await receiver.reachesSite();
 
