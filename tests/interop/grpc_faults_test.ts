@@ -61,9 +61,7 @@ eachClient(
     await client.start(TARGET);
     await client.settlesOn(["a"]);
     await pinnace.write({ services: [orders([])] });
-    // grpc-java keeps using its last endpoints.
-    if (client.process.name === "grpc-java") await client.goesOn(200);
-    else await waitForFailures(client);
+    await waitForFailures(client);
     await pinnace.write({ services: [orders([servers.at("b")])] });
     await client.settlesOn(["b"]);
     assertEquals((await client.stop()).failures, []);
