@@ -20,7 +20,7 @@ defaults:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    # The budget is 45 minutes with the peers cached. The first run also builds them.
+    # It takes about an hour with the peers cached. The first run also builds them.
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v7
