@@ -22,6 +22,9 @@ import { speaksHttp } from "./verdicts.ts";
 /** Longest text from a client, in UTF-16 code units. */
 const MAX_CLIENT_TEXT = 500;
 
+/** A dial of an endpoint on Envoy's own listener succeeds, although no caller gets that endpoint. */
+const ENVOY_STEPS = new Map([["view/port-taken", warning], ["view/own-listener", failed]]);
+
 export function deliverySteps(
   key: string,
   { hosts }: Pick<Service, "hosts">,
@@ -41,9 +44,9 @@ export function deliverySteps(
     ...sources.consumers().flatMap((consumer) => tlsFailure(key, consumer) ?? []),
     ...sources.istiods().outages(key).map(({ message }) => failed("delivery", message, status)),
     ...rejectionSteps(key, hosts, sources.consumers(), status),
-    ...sources.findings()
-      .filter(({ rule, subject }) => rule === "view/port-taken" && subject === key)
-      .map(({ message }) => warning("delivery", `at Envoys, ${message}`, status)),
+    ...sources.findings().filter(({ subject }) => subject === key).flatMap(({ rule, message }) =>
+      ENVOY_STEPS.get(rule)?.("delivery", `at Envoys, ${message}`, status) ?? []
+    ),
     ...predicting("settings", sources.consumers().flatMap((consumer) => rivalSteps(key, consumer))),
   ];
   if (steps.some(({ status }) => status === "failed")) return steps;

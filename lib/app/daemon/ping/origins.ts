@@ -41,9 +41,13 @@ function connectionStep(name: string, members: readonly FleetSite[]): CheckStep 
   if (members.some(({ isConnected }) => isConnected)) {
     return ok("site", `${name} declares it, and is connected`);
   }
-  const { state, lastContact, refusal } = members[0]!;
+  const { state, lastContact, refusal, standby } = members[0]!;
   if (state === "revoked") {
     return failed("site", `${name} declares it, but is revoked`, "invite the site again");
+  }
+  if (standby !== undefined) {
+    const detail = `${name} declares it, but its ${standby.machine} machine only stands by`;
+    return failed("site", detail, `run \`pinnace fleet ${name}\` for the cause and the remedy`);
   }
   const since = lastContact === undefined ? "" : `; it was last seen at ${lastContact}`;
   const refused = refusal === undefined ? "" : `; it is refused: ${refusal.reason}`;

@@ -45,6 +45,11 @@ Deno.test("ping: warns if another service has the TCP port at Envoys", () => {
   ]);
 });
 
+Deno.test("ping: fails if Envoys do not get an endpoint, because it is their own listener", () => {
+  const findings = [{ rule: "view/own-listener", subject: KEY, message: "it is left out" }];
+  assertEquals(stepsOf({ findings }), ["failed: at Envoys, it is left out"]);
+});
+
 Deno.test("ping: an instance without clients fails only if its istiod has left", () => {
   const statusOf = (isMissing: boolean) => stepsOf({ consumers: [], isMissing })[0].split(":")[0];
   assertEquals([statusOf(false), statusOf(true)], ["warning", "failed"]);
