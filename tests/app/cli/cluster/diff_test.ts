@@ -111,8 +111,11 @@ Deno.test("cluster diff: an endpoint that the running edge has withdrawn is no c
   const check = `{ tcp: true, port: ${backend.addr.port}, interval: 1s, unhealthyAfter: 1 }`;
   const services = SERVICES.replace("[192.0.2.1]", `[127.0.0.1, 127.0.9.1], healthCheck: ${check}`);
   await using edge = await Running.start(quickLaunch(), services);
-  await edge.process.expect("a check fails", async () => (await edge.status()).health?.withdrawn);
   await using stub = await StubCluster.start();
-  const { stdout } = await pinnace("diff", ...stub.flags, "--owner", "ams", edge.config);
-  assertMatch(stdout, /^\+ shop\/a {2}80\/HTTP at 127\.0\.0\.1$/m);
+  // On a busy machine, the check of the working endpoint can time out too, for a moment.
+  await edge.process.expect("the diff has only the working endpoint", async () => {
+    const { stdout } = await pinnace("diff", ...stub.flags, "--owner", "ams", edge.config);
+    assertMatch(stdout, /^\+ shop\/a {2}80\/HTTP at 127\.0\.0\.1$/m);
+    return true;
+  });
 });

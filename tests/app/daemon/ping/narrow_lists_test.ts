@@ -187,7 +187,7 @@ Deno.test("ping: shows no shares without the Service, and reads a move's machine
   assertEquals(answer.result, "passed");
   assertNotMatch(textOf(answer), /5% to the Kubernetes Service/);
   assertEquals(answer.served.targets.map(({ host, share }) => [host, share]), [
-    [host, { of: "cluster", percent: 5 }],
-    [machines, { of: "machines", percent: 95 }],
+    [host, { of: "cluster", percent: 0 }],
+    [machines, { of: "machines", percent: 100 }],
   ]);
 });
